@@ -19,6 +19,20 @@ t.test('a Pod that an update moves into a scope is charged in full', async (t) =
   t.match(await merge('/pods/b', { spec: { activeDeadlineSeconds: 9 } }), { code: 403, body: { message: /exceeded quota/ } })
 })
 
+t.test('a Pod needs the requests of a quota whose scope it enters, and its binding is no new Pod', async (t) => {
+  const hard = { pods: '1', 'requests.cpu': '1' }
+  const limit = async (name, scopes) => {
+    await harness.must(201, 'POST', `${space}/resourcequotas`, { metadata: { name }, spec: { hard, scopes } })
+    await merge(`/resourcequotas/${name}/status`, { status: { hard, used: { pods: '1', 'requests.cpu': '0' } } })
+  }
+  await harness.must(200, 'DELETE', `${space}/resourcequotas/q`)
+  await limit('scoped', ['Terminating'])
+  t.match(await merge('/pods/b', { spec: { activeDeadlineSeconds: 9 } }), { code: 403, body: { message: /must specify requests.cpu/ } })
+  await limit('all')
+  t.equal((await harness.ask('POST', `${space}/bindings`, { metadata: { name: 'b' }, target: { name: 'n' } })).code, 201)
+  await harness.must(200, 'DELETE', `${space}/resourcequotas`)
+})
+
 t.test('a claim is in the scope of its desired and its current attributes class', async (t) => {
   const claim = { spec: { volumeAttributesClassName: 'silver' }, status: { currentVolumeAttributesClassName: 'gold' } }
   const isIn = (value: string) => {

@@ -8,6 +8,20 @@ const configMaps = '/api/v1/namespaces/default/configmaps'
 const services = '/api/v1/namespaces/default/services'
 const puts = (params: TxnParams, prefix: string): boolean => params.success.some((one) => one.type === 'put' && one.key.startsWith(prefix))
 
+t.test('a deletecollection of Jobs warns that it orphans their pods', async (t) => {
+  const harness = await createResourceHarness()
+  const warningsOf = async (query) => [...(await harness.ask('DELETE', `/apis/batch/v1/namespaces/default/jobs${query}`)).warnings]
+  t.match(await warningsOf(''), [/child pods are preserved/])
+  t.strictSame(await warningsOf('?propagationPolicy=Orphan'), [])
+})
+
+t.test('an update that would create its object needs a valid resourceVersion too', async (t) => {
+  const harness = await createResourceHarness()
+  const put = (resourceVersion) =>
+    harness.ask('PUT', `${services}/a`, { metadata: { name: 'a', resourceVersion }, spec: { ports: [{ port: 80 }] } })
+  t.strictSame([(await put('x')).code, (await put('1')).code], [500, 201])
+})
+
 t.test('an object with finalizers waits for them', async (t) => {
   const harness = await createResourceHarness()
   await harness.must(201, 'POST', configMaps, { metadata: { name: 'a', finalizers: ['example.com/hold'] } })

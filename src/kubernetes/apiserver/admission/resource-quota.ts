@@ -28,8 +28,11 @@ export const resourceQuota: AdmissionPlugin = {
     const usage = quotaUsage(kind, object)
     const before = old && quotaUsage(kind, old)
     // An object that an update moves into a quota's scope is new to that quota.
-    for (const quota of found)
-      charge(attributes, context, quota, deltaOf(usage, before && isInScopes(quota, kind, old) ? before : new Map()))
+    for (const quota of found.filter((one) => isInScopes(one, kind, object))) {
+      const isNew = !before || !isInScopes(quota, kind, old)
+      if (isNew && kind.group === '' && kind.plural === 'pods') checkRequests(attributes, quota)
+      charge(attributes, context, quota, deltaOf(usage, isNew ? new Map() : before))
+    }
   },
 }
 
@@ -42,18 +45,20 @@ function deltaOf(now: Amounts, before: Amounts): Amounts {
   return delta
 }
 
+/** A pod must set each request and limit that its quota limits. */
+function checkRequests(attributes: Attributes, { metadata, status }: KubeObject & Quota): void {
+  const missing = missingForQuota(attributes.object as Pod & KubeObject, Object.keys(status?.hard ?? {}))
+  if (missing.length > 0) throw forbiddenBy(attributes, `failed quota: ${metadata.name}: must specify ${missing.join('; ')}`)
+}
+
 function charge(attributes: Attributes, context: AdmissionContext, quota: KubeObject & Quota, delta: Amounts): void {
-  const { kind, object, operation } = attributes
-  if (!object || !isInScopes(quota, kind, object)) return
+  const { operation } = attributes
   const { name } = quota.metadata
   // Only status.hard is enforced, so a quota takes effect once its controller has processed it.
   const hard = quota.status?.hard ?? {}
-  const limited = Object.keys(hard)
-  if (operation === 'CREATE' && kind.group === '' && kind.plural === 'pods') {
-    const missing = missingForQuota(object as Pod & KubeObject, limited)
-    if (missing.length > 0) throw forbiddenBy(attributes, `failed quota: ${name}: must specify ${missing.join('; ')}`)
-  }
-  const concerned = limited.filter((resource) => delta.has(resource)).sort()
+  const concerned = Object.keys(hard)
+    .filter((resource) => delta.has(resource))
+    .sort()
   if (concerned.length === 0) return
   const used = quota.status?.used ?? {}
   const unknown = concerned.filter((resource) => used[resource] === undefined)

@@ -2,7 +2,7 @@
 import { ApiError } from '../../api/meta/status.js'
 import { field, invalid, invalidObject } from '../../api/validation/field-path.js'
 import type { ApiCall, HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
-import { deleteObject } from './delete.js'
+import { deleteObject, warnOfOrphans } from './delete.js'
 import { parseDeleteOptions, unsafeOption } from './delete-options.js'
 import { parseListOptions } from './list-options.js'
 import { present } from './present.js'
@@ -22,6 +22,7 @@ export async function deleteCollection(scope: RequestScope, call: ApiCall, targe
     throw invalidObject({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', [
       invalid(field(unsafeOption), true, 'is not allowed with DELETECOLLECTION, try again after removing the option'),
     ])
+  warnOfOrphans(call, target.kind, options)
   const { items, metadata } = await scope.reader.select(target, call.query, call)
   const served: Served[] = items.map((item) => present(target.kind, item))
   let next = 0

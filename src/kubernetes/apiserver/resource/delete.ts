@@ -65,14 +65,18 @@ export async function remove(scope: RequestScope, call: ApiCall, target: Resourc
   const { kind, name } = target
   const options = parseDeleteOptions(call, scope.registry)
   if (options.ignoresReadErrors) return unsafeDelete(scope, call, target, options.dryRun)
-  if (kind.group === 'batch' && kind.plural === 'jobs' && options.propagationPolicy === undefined && options.orphanDependents === undefined)
-    warnTo(call)(
-      'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning',
-    )
+  warnOfOrphans(call, kind, options)
   const { served, gone } = await deleteObject(scope, call, target, options)
   if (gone && !returnsDeletedObject.has(`${kind.group}/${kind.plural}`))
     return { type: 'status', status: deletedStatus(kind, name, served.object) }
   return { type: 'object', code: !gone && options.orphanDependents === false ? 202 : 200, served, kind }
+}
+
+export function warnOfOrphans(call: ApiCall, kind: Kind, options: DeleteOptions): void {
+  if (kind.group === 'batch' && kind.plural === 'jobs' && options.propagationPolicy === undefined && options.orphanDependents === undefined)
+    warnTo(call)(
+      'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning',
+    )
 }
 
 /** The success Status of a delete. kubectl uses its UID to wait for the object to disappear. */

@@ -40,7 +40,7 @@ export function createHandler(scope: RequestScope): Handler {
 function onBinding(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
   const pods = scope.registry.findKind({ group: '', version: 'v1', kind: 'Pod' })
   if (!pods || target.verb !== 'create') throw methodNotAllowed(resourceOf(target.kind), target.verb)
-  return binding(scope, call, { ...target, kind: pods, name: '' })
+  return binding(scope, call, { ...target, kind: pods, name: '' }, target.kind)
 }
 
 async function onResource(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {

@@ -149,6 +149,7 @@ async function updateOnce(scope: RequestScope, request: UpdateRequest, item: Sto
       const object = await request.make(undefined)
       ensureNamespace(object, target)
       checkUid(request, object, undefined)
+      givenRevision(object)
       delete object.metadata.resourceVersion
       return object
     }
@@ -254,12 +255,17 @@ function attributesOf(
   }
 }
 
+/** Returns 0 if the object has no resourceVersion. Throws upstream's 500 if it is not a number. */
+function givenRevision({ metadata }: KubeObject): number {
+  const text = metadata.resourceVersion || '0'
+  if (!/^\d+$/.test(text)) throw new ApiError(500, '', `strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`)
+  return Number(text)
+}
+
 /** The optimistic concurrency check. Throws 409, or 422 if a required resourceVersion is missing. */
 function checkRevision({ target, rules }: UpdateRequest, object: KubeObject, old: KubeObject): void {
   const { kind, name } = target
-  const text = object.metadata.resourceVersion || '0'
-  if (!/^\d+$/.test(text)) throw new ApiError(500, '', `strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`)
-  const given = Number(text)
+  const given = givenRevision(object)
   if (given === 0 && !rules.unconditional)
     throw invalidObject({ group: kind.group, kind: kind.plural }, name, [
       invalid(field('metadata', 'resourceVersion'), 0, 'must be specified for an update'),

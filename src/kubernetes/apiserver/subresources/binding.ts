@@ -26,7 +26,13 @@ import { admitSubresource, schemaOf } from './common.js'
 
 const gvk = { group: '', version: 'v1', kind: 'Binding' }
 
-export async function binding(scope: RequestScope, call: ApiCall, requested: ResourceTarget): Promise<HandlerResult> {
+/** `kind` is the resource that admission sees. For `bindings` it is not that of pods, whose plugins would take this for a new Pod. */
+export async function binding(
+  scope: RequestScope,
+  call: ApiCall,
+  requested: ResourceTarget,
+  kind = requested.kind,
+): Promise<HandlerResult> {
   const options = parseWriteOptions('CreateOptions', call)
   const object = readBody<Binding>(call, { gvk, schema: schemaOf(scope, gvk) }, scope.registry, options.fieldValidation)
   ensureNamespace(object, requested)
@@ -35,7 +41,7 @@ export async function binding(scope: RequestScope, call: ApiCall, requested: Res
   const target = requested.name === '' ? { ...requested, name: metadata.name ?? '' } : requested
   if (target.name === '') throw badRequest('Name parameter required.')
   if (metadata.name !== target.name) throw badRequest(`name in URL does not match name in Binding object`)
-  await admitSubresource(scope, { call, target, object, dryRun: options.dryRun })
+  await admitSubresource(scope, { call, target: { ...target, kind }, object, dryRun: options.dryRun })
   const errors = bindingErrors(node, scope.registry.gates)
   if (errors.length > 0) throw new ApiError(500, '', errors.map(({ field: at, detail }) => `${at}: ${detail}`).join(', '))
   const now = formatTime(scope.context.clock.now())
