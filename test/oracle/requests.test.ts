@@ -62,7 +62,7 @@ t.test('upstream meets the rules for generated requests', { skip: noOracle, time
       .map((step) => ({ ...step, pauseMs: informerLagMs, overlaps: false }))
     const subjects = new Set(steps.flatMap(({ action }) => action.subject ?? []))
     const resources = [...subjects].map((subject) => resourceOf(setting, subject))
-    if (subjects.has('Pod')) resources.push(resourceQuotas, podDisruptionBudgets)
+    if (subjects.has('Pod') || subjects.has('Service')) resources.push(resourceQuotas, podDisruptionBudgets)
     const list = async (resource) => (await client.list(resource, { namespace: setting.namespace })).items
     const versions = new Map()
     // The rules compare objects by identity.

@@ -7,9 +7,10 @@ import type { Transport } from '../../../../../kubernetes/client/transport.js'
 import type { User } from '../../controllers/user.js'
 import { mustHold } from '../../scenario.js'
 import type { CommitLogInvariant } from '../invariants.js'
-import { current, names, type Step } from './draw.js'
-import { Fixtures, type WebhookServer } from './fixtures.js'
-import { encode, type Request, resourceOf, type Setting, type Subject } from './request.js'
+import { current, disposable, names, type Step } from './draw.js'
+import { encode } from './encode.js'
+import { Fixtures, limited, type WebhookServer } from './fixtures.js'
+import { type Request, resourceOf, type Setting, type Subject } from './request.js'
 import { type Exchange, objectProblem, type State, targetIn } from './rules.js'
 
 const invariant: CommitLogInvariant = 'ResponseIsJustified'
@@ -30,7 +31,9 @@ export interface Stage {
   observe(): Promise<{ readonly state: State; statesSince(): Promise<readonly State[]> }>
 }
 
-const isRequest = (action: Step['action']): action is Request => typeof action === 'object' && 'verb' in action
+const isRequest = (action: Step['action']): action is Request => 'verb' in action
+
+const mayWrite = ({ verb, flaw, dryRun }: Request): boolean => verb !== 'get' && !flaw && !dryRun
 
 export const describeStep = ({ namespace }: Setting, { action }: Step): string => `in ${namespace}: ${JSON.stringify(action)}`
 
@@ -39,6 +42,7 @@ export class RequestClient {
   readonly #setting: Setting
   readonly #steps: readonly Step[]
   readonly #subjects: ReadonlySet<Subject>
+  readonly #hasLimits: boolean
   readonly #fixtures: Fixtures
   /** The objects with a write that overlaps others, or whose outcome is unknown. Such a write can take effect at any later time. */
   readonly #inDoubt = new Set<string>()
@@ -50,6 +54,7 @@ export class RequestClient {
     this.#setting = setting
     this.#steps = steps
     this.#subjects = new Set(steps.flatMap(({ action }) => (isRequest(action) ? action.subject : [])))
+    this.#hasLimits = limited.some((subject) => this.#subjects.has(subject))
     this.#fixtures = new Fixtures(stage.user, setting)
   }
 
@@ -58,8 +63,8 @@ export class RequestClient {
     const { user, servers, webhooks, hasControllers } = this.#stage
     if (this.#steps.length === 0) return
     await user.create(namespaces, this.#setting.namespace)
-    if (this.#subjects.has('Pod')) {
-      await this.#fixtures.createForPods()
+    if (this.#hasLimits) {
+      await this.#fixtures.createLimits()
       await (hasControllers ? this.#fixtures.untilCounted() : this.#fixtures.refill())
     }
     if (this.#subjects.has('Widget')) await this.#fixtures.createDefinition(webhooks)
@@ -88,28 +93,29 @@ export class RequestClient {
   async cleanUp(deletesDefinition: boolean): Promise<void> {
     const { user, hasControllers } = this.#stage
     if (this.#setting.hasAdmission) await this.#fixtures.deleteWebhooks()
-    if (hasControllers && this.#subjects.has('Pod')) await this.#fixtures.deleteBudget()
+    if (hasControllers && this.#hasLimits) await this.#fixtures.deleteBudget()
     const { state } = await this.#stage.observe()
     for (const subject of this.#subjects) {
       const resource = resourceOf(this.#setting, subject)
       for (const { metadata } of state.filter(({ kind }) => kind === resource.kind)) {
         const key = `${metadata.namespace}/${metadata.name}`
         if (metadata.finalizers?.length) await user.release(resource, key)
-        if (subject === 'Pod') await user.delete(resource, key, { gracePeriodSeconds: 0 })
+        if (disposable.includes(subject)) await user.delete(resource, key, { gracePeriodSeconds: 0, propagationPolicy: 'Background' })
       }
     }
     if (deletesDefinition && this.#subjects.has('Widget')) await this.#fixtures.deleteDefinition()
   }
 
-  #doubt({ verb, subject, name }: Request): void {
-    if (verb !== 'get') for (const one of verb === 'deletecollection' ? names : [name]) this.#inDoubt.add(`${subject}/${one}`)
+  #doubt(request: Request): void {
+    const { verb, subject, name } = request
+    if (mayWrite(request)) for (const one of verb === 'deletecollection' ? names : [name]) this.#inDoubt.add(`${subject}/${one}`)
   }
 
   /** Repeats a request until a response can be checked. */
   async #take({ action, turn }: Step, injectedCodes: readonly number[]): Promise<void> {
     const { user, servers, hasControllers, failingMsMax } = this.#stage
     const { clock } = user.sim.context
-    if (action === 'refill') return hasControllers || !this.#subjects.has('Pod') ? undefined : this.#fixtures.refill()
+    if ('refill' in action) return hasControllers || !this.#hasLimits ? undefined : this.#fixtures.refill(action.refill)
     if (!isRequest(action)) return this.#subjects.has('Widget') ? this.#fixtures.storeIn(action.storageVersion) : undefined
     const deadline = clock.monotonic() + failingMsMax
     for (let attempt = 0; ; attempt++) {
@@ -155,8 +161,8 @@ export class RequestClient {
   /** A deletecollection is one deletion for each name. It fails if any of them does, and the others may then have been applied. */
   #check(exchange: Exchange, states: readonly State[]): string | undefined {
     const { request, code, hasRival } = exchange
-    // A read puts no object in doubt, but a later write can overtake it.
-    const mayBeOvertaken = request.verb === 'get' && hasRival
+    // A request that cannot write puts no object in doubt, but a later write can overtake it.
+    const mayBeOvertaken = !mayWrite(request) && hasRival
     const isCollection = request.verb === 'deletecollection'
     const problems = (isCollection ? names : [request.name]).map((name) => {
       const isAlone = !this.#stage.hasOtherWriters && !mayBeOvertaken && !this.#inDoubt.has(`${request.subject}/${name}`)

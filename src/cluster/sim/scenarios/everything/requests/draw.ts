@@ -1,11 +1,15 @@
 /** Draws the steps of one client. It works on one or two kinds, with three names and a few labels, so that its requests collide. */
 import type { Random } from '../../../../../base/random.js'
+import { limited, type Refill } from './fixtures.js'
+import { flawsOf } from './flaws.js'
 import { type Fields, type Request, type Setting, type Subject, type Verb, widgetVersions } from './request.js'
 import { budgeted, graceSeconds, invalidLabel, longValue } from './rules.js'
 import { drawServiceSpec } from './services.js'
 import { denied, locked } from './webhooks.js'
 
 export const names: readonly string[] = ['a', 'b', denied]
+/** The kinds whose objects a client deletes at its end, and which may therefore get a finalizer of the garbage collector. */
+export const disposable: readonly Subject[] = ['ConfigMap', 'Job', 'Pod']
 /** The value of a precondition that is to be taken from the object when the request is sent. */
 export const current = 'current'
 
@@ -15,14 +19,15 @@ export interface Step {
   readonly turn: number
   /** Whether the next step starts without waiting for this one. */
   readonly overlaps: boolean
-  /** 'refill' frees the quotas and the disruption budget, as their controllers would. A version becomes the CRD's storage version. */
-  readonly action: Request | 'refill' | { readonly storageVersion: string }
+  /** A version becomes the CRD's storage version. */
+  readonly action: Request | { readonly refill: Refill } | { readonly storageVersion: string }
 }
 
-const stepsCount = 60
+const stepsCount = 70
 const common: readonly Verb[] = ['get', 'create', 'create', 'create', 'update', 'merge', 'merge', 'strategic', 'json', 'delete', 'delete']
 const verbsOf: Readonly<Record<Subject, readonly Verb[]>> = {
-  ConfigMap: [...common, 'apply', 'apply', 'apply'],
+  ConfigMap: [...common, 'apply', 'apply', 'apply', 'apply'],
+  Job: ['create', 'create', 'merge', 'delete', 'delete'],
   Pod: [...common, 'create', 'status', 'status', 'status', 'bind', 'bind', 'evict', 'evict', 'evict'],
   Service: [...common, 'update', 'update', 'update', 'update'],
   Widget: [...common, 'apply', 'status'],
@@ -30,89 +35,149 @@ const verbsOf: Readonly<Record<Subject, readonly Verb[]>> = {
 
 function drawPodSpec(random: Random): object {
   const cpu = random.pick([undefined, '400m', '400m', '600m', '1001m'])
-  const containers = [{ name: 'main', image: 'busybox:1', ...(cpu && { resources: { requests: { cpu } } }) }]
+  const containers = [{ ...container, ...(cpu && { resources: { requests: { cpu } } }) }]
   return {
     containers,
     schedulerName: 'none',
     terminationGracePeriodSeconds: graceSeconds,
-    ...(random.chance(0.4) && { activeDeadlineSeconds: 36_000 }),
+    ...(random.chance(0.4) && deadline),
     ...(random.chance(0.05) && { serviceAccountName: 'absent' }),
     ...random.pick([{}, {}, {}, { nodeName: 'absent' }, { nodeName: 'absent' }, { schedulingGates: [{ name: 'example.com/gate' }] }]),
   }
 }
 
-function drawRequest(random: Random, setting: Setting, subject: Subject, wanted?: Verb): Request {
+const container = { name: 'main', image: 'busybox:1' }
+const jobSpec = { suspend: true, template: { spec: { containers: [container], restartPolicy: 'Never' } } }
+/** It moves a pod into the scope of a quota. */
+const deadline = { activeDeadlineSeconds: 36_000 }
+
+function drawSpec(random: Random, setting: Setting, subject: Subject): object | undefined {
+  if (subject === 'Service') return drawServiceSpec(random, setting)
+  return subject === 'Pod' ? drawPodSpec(random) : subject === 'Job' ? jobSpec : undefined
+}
+
+/** Gives a request a flaw, or one of its other forms. */
+function drawVariant(random: Random, request: Request): Request {
+  const { verb, subject, uid, resourceVersion, dryRun } = request
+  const flaws = flawsOf(verb)
+  if (!dryRun && flaws.length > 0 && random.chance(0.04 * flaws.length)) return { ...request, flaw: random.pick(flaws) }
+  const hasBody = !['get', 'merge', 'strategic', 'json', 'status'].includes(verb)
+  const isWhole = verb === 'create' || verb === 'update'
+  const hasUrl = verb === 'bind' || verb === 'evict' || (verb.startsWith('delete') && !uid && !resourceVersion)
+  const form = random.pick([
+    undefined,
+    'yaml',
+    isWhole && subject !== 'Widget' ? 'protobuf' : undefined,
+    hasUrl ? 'url' : undefined,
+  ] as const)
+  return hasBody ? { ...request, form } : request
+}
+
+function drawRequest(random: Random, setting: Setting, subject: Subject, name: string, wanted?: Verb): Request {
   const maybe = <T>(probability: number, ...values: T[]): T | undefined => (random.chance(probability) ? random.pick(values) : undefined)
   const verb = wanted ?? maybe<Verb>(0.04, 'deletecollection') ?? random.pick(verbsOf[subject])
   const version = subject === 'Widget' ? random.pick(widgetVersions) : 'v1'
   const app = maybe(0.15, denied, locked, invalidLabel) ?? maybe(0.7, budgeted, budgeted, 'b')
   const value = maybe(0.05, longValue) ?? random.pick(['1', '2', '3'])
-  const finalizers = maybe(0.5, [], [], ['example.com/x'], ['example.com/x', 'example.com/y'])
+  const finalizers = maybe(0.5, [], [], ['example.com/x'], ['example.com/x', subject === 'ConfigMap' ? 'orphan' : 'example.com/y'])
   const phase = subject === 'Pod' || subject === 'Widget' ? random.pick(['Running', 'Running', 'Running', 'Pending']) : undefined
   const fields: Fields = { app, value, finalizers, phase: maybe(0.2, phase) }
   const uid = maybe(0.3, current, current, 'earlier')
   const resourceVersion = maybe(subject === 'Widget' && verb === 'update' ? 0.9 : 0.3, current, current, current, '1')
-  const gracePeriodSeconds = maybe(0.6, 0, 0, 500, 900)
-  const spec = subject === 'Service' ? drawServiceSpec(random, setting) : subject === 'Pod' ? drawPodSpec(random) : undefined
+  const gracePeriodSeconds = maybe(0.6, 0, 0, 0, -1, 500, 500, 900)
+  const policy = disposable.includes(subject) ? maybe<Request['policy']>(0.6, 'Orphan', 'Foreground', 'Background', true, false) : undefined
+  const spec = drawSpec(random, setting, subject)
   const base = {
     verb,
     subject,
     version,
-    name: random.pick(names),
+    name,
     fields: {},
     ...(verb !== 'get' && random.chance(0.12) && { dryRun: true }),
   }
   switch (verb) {
     case 'get':
-      return base
+      return { ...base, resourceVersion: maybe(0.5, current) }
     case 'create':
       return { ...base, fields, spec, ...(random.chance(0.03) && { isAstray: true }) }
     case 'update':
       return { ...base, fields, spec, uid, resourceVersion }
     case 'merge':
     case 'strategic':
-      return { ...base, fields: { ...fields, value: maybe(0.5, value) }, resourceVersion }
+      return {
+        ...base,
+        fields: { ...fields, value: maybe(0.5, value) },
+        resourceVersion,
+        spec: subject === 'Pod' ? maybe(0.4, deadline) : undefined,
+      }
     case 'json':
       return { ...base, fields, tests: maybe(0.4, budgeted, 'b') }
     case 'apply':
       // The rules do not follow the ownership of fields across the versions of a kind.
       if (subject === 'Widget') return { ...base, fields: { app: app ?? 'b', value }, manager: 'first', force: true }
-      return { ...base, fields: { app, value }, manager: random.pick(['first', 'second']), force: random.chance(0.4) }
+      return {
+        ...base,
+        fields: { app, value },
+        manager: random.pick(['first', 'second']),
+        force: random.chance(0.4),
+        repeatsKey: random.chance(0.4),
+        fieldValidation: maybe(0.7, 'Ignore', 'Warn', 'Strict'),
+      }
     case 'status':
-      return { ...base, fields: { phase, value: subject === 'Widget' ? value : undefined }, resourceVersion }
+      return { ...base, fields: { phase, value: subject === 'Widget' ? value : undefined }, resourceVersion, isUnready: random.chance(0.3) }
     case 'delete':
-      return { ...base, uid, resourceVersion, gracePeriodSeconds }
+      return { ...base, uid, resourceVersion, gracePeriodSeconds, policy }
     case 'deletecollection':
-      return { ...base, fields: { app: maybe(0.7, budgeted, 'b') }, gracePeriodSeconds }
+      return { ...base, fields: { app: maybe(0.7, budgeted, 'b') }, gracePeriodSeconds, policy }
     case 'bind':
       return { ...base, fields: { value }, node: random.pick(['absent', 'absent', 'missing', denied]), uid, resourceVersion }
     case 'evict':
-      return { ...base, uid, gracePeriodSeconds }
+      return { ...base, uid, resourceVersion, gracePeriodSeconds, policy }
   }
 }
 
-function drawAction(random: Random, setting: Setting, subject: Subject): Step['action'] {
-  if (subject === 'Pod' && random.chance(0.15)) return 'refill'
-  if (subject === 'Widget' && random.chance(0.04)) return { storageVersion: random.pick(widgetVersions) }
-  return drawRequest(random, setting, subject)
+function drawRefill(random: Random): Refill {
+  return { disruptionsAllowed: random.pick([0, 1, 1, 1, 2]), isBehind: random.chance(0.15) }
+}
+
+/** The verbs that often follow a request on the same object. Few objects would otherwise live to be evicted, or be deleted twice. */
+function sequelsOf({ verb, subject }: Request): readonly Verb[] {
+  if (verb === 'create') return subject === 'Pod' ? ['status', 'status', 'bind'] : verbsOf[subject].filter((one) => one !== 'create')
+  if (verb === 'status' && subject === 'Pod') return ['evict', 'evict', 'merge']
+  if (verb === 'bind') return ['status', 'delete']
+  // Whatever was freed is asked for at once, from a server that may not know yet.
+  return verb.startsWith('delete') || verb === 'evict' ? ['create', 'create', 'delete'] : []
+}
+
+/** The clients of one run differ in their first kind, so that together they cover most. */
+function drawSubjects(random: Random, { index }: Setting): Subject[] {
+  const firsts: readonly (readonly Subject[])[] = [['Pod', 'Service', 'Widget', 'Widget'], ['Pod'], ['Service'], ['ConfigMap']]
+  const first = random.pick(firsts[index % firsts.length] ?? [])
+  return random.chance(0.5) ? [first] : [first, first, random.pick<Subject>(['Job', 'Job', 'Widget', 'Widget', 'Pod'])]
 }
 
 /** The steps take about `durationMs`. Some come in bursts, so that they meet an API server that lags. */
 export function drawSteps(random: Random, setting: Setting, durationMs: number): Step[] {
-  const kinds: readonly Subject[] = ['ConfigMap', 'Pod', 'Pod', 'Service', 'Service', 'Widget', 'Widget']
-  const subjects = random.shuffle(kinds).slice(0, random.pick([1, 1, 2]))
+  const subjects = drawSubjects(random, setting)
   const overlapShare = random.pick([0, 0, 0.4])
   const steps: Step[] = []
+  const add = (action: Step['action'], pauseMs = 0): void =>
+    void steps.push({ pauseMs, turn: (steps.at(-1)?.turn ?? 0) + random.between(1, 2), overlaps: random.chance(overlapShare), action })
   while (steps.length < stepsCount) {
     const subject = random.pick(subjects)
-    const action = drawAction(random, setting, subject)
-    const pauseMs = random.chance(0.6) ? 0 : random.below(Math.ceil((4 * durationMs) / stepsCount))
-    const turn = random.below(6)
-    steps.push({ pauseMs, turn, overlaps: random.chance(overlapShare), action })
-    // Whatever was freed is often asked for at once, from a server that may not know yet.
-    const frees = action === 'refill' || ('verb' in action && action.verb.startsWith('delete'))
-    if (frees && random.chance(0.7))
-      steps.push({ pauseMs: 0, turn: turn + 1, overlaps: false, action: drawRequest(random, setting, subject, 'create') })
+    const name = random.pick(names)
+    let pauseMs = random.chance(0.4) ? 0 : random.below(Math.ceil((4 * durationMs) / stepsCount))
+    const isRefilled = limited.includes(subject) && random.chance(subject === 'Pod' ? 0.35 : 0.15)
+    if (isRefilled) add({ refill: drawRefill(random) }, pauseMs)
+    if (subject === 'Widget' && random.chance(0.06)) add({ storageVersion: random.pick(widgetVersions) })
+    let verbs: readonly Verb[] = isRefilled ? ['create'] : []
+    if (isRefilled) pauseMs = 0
+    do {
+      const request = drawRequest(random, setting, subject, name, verbs.length > 0 ? random.pick(verbs) : undefined)
+      add(drawVariant(random, request), pauseMs)
+      pauseMs = 0
+      verbs = sequelsOf(request)
+    } while (verbs.length > 0 && random.chance(0.7))
   }
   return steps
 }

@@ -1,7 +1,7 @@
 /** The objects on which a client's requests depend: its namespace, quotas, disruption budget, CRD and webhooks. */
 import * as api from '../../../../../kubernetes/client/resources.js'
 import type { User } from '../../controllers/user.js'
-import { payloadOf, resourceOf, type Setting, widgetVersions } from './request.js'
+import { payloadOf, resourceOf, type Setting, type Subject, widgetVersions } from './request.js'
 import { budgeted } from './rules.js'
 
 export interface WebhookServer {
@@ -9,8 +9,18 @@ export interface WebhookServer {
   readonly caBundle?: string
 }
 
+/** The status that a client gives its quotas and its disruption budget, in place of their controllers. */
+export interface Refill {
+  readonly disruptionsAllowed: number
+  /** Whether the budget has changed since, and the scoped quota has not been counted. */
+  readonly isBehind: boolean
+}
+
+/** The kinds that the quotas limit. */
+export const limited: readonly Subject[] = ['Pod', 'Service']
+
 const quotas = {
-  all: { hard: { pods: '2' } },
+  all: { hard: { pods: '3', 'services.loadbalancers': '3' } },
   scoped: { hard: { pods: '2', 'requests.cpu': '1' }, scopes: ['Terminating'] },
 }
 
@@ -30,7 +40,7 @@ export class Fixtures {
     this.#definition = `${this.#widgets.resource}.${this.#widgets.group}`
   }
 
-  async createForPods(): Promise<void> {
+  async createLimits(): Promise<void> {
     const { namespace } = this.#setting
     await this.#user.create(api.serviceAccounts, `${namespace}/default`)
     for (const [name, spec] of Object.entries(quotas)) await this.#user.create(api.resourceQuotas, `${namespace}/${name}`, { spec })
@@ -43,12 +53,22 @@ export class Fixtures {
     await this.#user.delete(api.podDisruptionBudgets, `${this.#setting.namespace}/budget`)
   }
 
-  async refill(): Promise<void> {
-    const write = (resource: api.ResourceType, name: string, status: object): Promise<void> =>
-      this.#user.patch(resource, `${this.#setting.namespace}/${name}`, { status }, { subresource: 'status' })
-    for (const [name, { hard }] of Object.entries(quotas))
-      await write(api.resourceQuotas, name, { hard, used: Object.fromEntries(Object.keys(hard).map((resource) => [resource, '0'])) })
-    await write(api.podDisruptionBudgets, 'budget', { observedGeneration: 1, disruptionsAllowed: 1, disruptedPods: null })
+  async refill({ disruptionsAllowed, isBehind }: Refill = { disruptionsAllowed: 1, isBehind: false }): Promise<void> {
+    for (const [name, { hard }] of Object.entries(quotas)) {
+      const used = Object.fromEntries(Object.keys(hard).map((resource) => [resource, '0']))
+      const status = { hard, used: isBehind && name === 'scoped' ? null : used }
+      await this.#user.patch(api.resourceQuotas, `${this.#setting.namespace}/${name}`, { status }, { subresource: 'status' })
+    }
+    const { client } = this.#user.sim
+    const options = { namespace: this.#setting.namespace }
+    const currentHealthy = disruptionsAllowed && 1 + disruptionsAllowed
+    await this.#user.retry('refill the budget', async () => {
+      const budget = await client.get(api.podDisruptionBudgets, 'budget', options)
+      const { generation = 0 } = budget.metadata
+      const status = { observedGeneration: generation, disruptionsAllowed, desiredHealthy: 1, currentHealthy }
+      const filled = await client.updateStatus(api.podDisruptionBudgets, { ...budget, status })
+      return !isBehind || client.update(api.podDisruptionBudgets, { ...filled, spec: { ...filled.spec, minAvailable: generation + 1 } })
+    })
   }
 
   async untilCounted(): Promise<void> {
@@ -80,6 +100,7 @@ export class Fixtures {
     const create = (type: string, path: string, operations: string[], subresources: string[]): Promise<void> => {
       const rules = [
         { operations, apiGroups: [''], apiVersions: ['v1'], resources: ['configmaps', 'pods', 'services', ...subresources] },
+        { operations, apiGroups: ['batch'], apiVersions: ['v1'], resources: ['jobs'] },
         { operations, apiGroups: [this.#widgets.group], apiVersions: ['v2'], resources: [this.#widgets.resource] },
       ]
       const namespaceSelector = { matchLabels: { 'kubernetes.io/metadata.name': namespace } }
@@ -95,7 +116,7 @@ export class Fixtures {
       return this.#user.create(configurationOf(type), namespace, { webhooks: [webhook] })
     }
     await create('Mutating', '/mutate', ['CREATE', 'UPDATE'], [])
-    await create('Validating', '/validate', ['CREATE', 'UPDATE', 'DELETE'], ['pods/binding', 'pods/eviction'])
+    await create('Validating', '/validate', ['CREATE', 'UPDATE', 'DELETE'], ['bindings', 'pods/binding', 'pods/eviction'])
   }
 
   async deleteWebhooks(): Promise<void> {

@@ -2,10 +2,12 @@
  * The rules behind ResponseIsJustified. A refusal needs a reason in the state before the request, and changes nothing. A success needs a
  * state without such a reason, and has the effect that was asked for. The rules do not say which of several reasons is reported.
  */
+import { semanticallyEqual } from '../../../../../kubernetes/api/meta/equality.js'
 import { apiVersionOf, type KubeObject } from '../../../../../kubernetes/api/meta/object.js'
-import { Quantity } from '../../../../../kubernetes/api/meta/quantity.js'
 import type { Pod, PodSpec, ResourceQuota, Service, ServiceSpec } from '../../../../../kubernetes/api/types/core-v1.js'
 import type { PodDisruptionBudget } from '../../../../../kubernetes/api/types/policy-v1.js'
+import { flaws } from './flaws.js'
+import { quotaProblem, violatesQuota } from './quotas.js'
 import { type Fields, fieldsOf, pathsOf, type Request, resourceOf, type Setting, valueAt } from './request.js'
 import { allocationProblem, serviceRefusals } from './services.js'
 import { denied, locked, mark } from './webhooks.js'
@@ -31,6 +33,8 @@ interface Transition extends Exchange {
   readonly after: State
   readonly old: KubeObject | undefined
   readonly next: KubeObject | undefined
+  /** The first and the last state, if no other request writes to the object. */
+  readonly span: readonly [State, State] | undefined
 }
 
 export const invalidLabel = 'not valid'
@@ -41,6 +45,8 @@ export const budgeted = 'a'
 export const graceSeconds = 600
 
 const ofKind = <T>(state: State, kind: string): T[] => state.filter((one) => one.kind === kind) as T[]
+
+const quotasIn = (state: State): ResourceQuota[] => ofKind(state, 'ResourceQuota')
 
 export function targetIn(state: State, setting: Setting, { subject, name }: Request): KubeObject | undefined {
   const { kind } = resourceOf(setting, subject)
@@ -73,29 +79,24 @@ function fieldsAfter({ request, old }: Transition): Fields {
   }
 }
 
-/** What a new pod adds to each limited resource of a quota. It is undefined for one that the pod must request, but does not. */
-function chargesOf(spec: PodSpec, quota: ResourceQuota): [resource: string, amount: string | undefined][] {
-  if (quota.spec?.scopes && spec.activeDeadlineSeconds === undefined) return []
-  const cpu = spec.containers[0]?.resources?.requests?.['cpu']
-  return Object.keys(quota.status?.hard ?? {}).map((resource) => [resource, resource === 'pods' ? '1' : cpu])
+/** The object that a write asks for, as far as a quota depends on it. */
+function requestedOf({ request: { verb, subject, spec }, old }: Transition): KubeObject {
+  const kept = verb === 'create' || verb === 'update' ? undefined : (old?.['spec'] as object | undefined)
+  return { apiVersion: 'v1', kind: subject, metadata: { name: '' }, spec: { ...kept, ...spec } }
 }
 
-const usedOf = (quota: ResourceQuota | undefined, resource: string): Quantity => Quantity.parse(quota?.status?.used?.[resource] ?? '0')
+const budgetIn = (state: State | undefined): PodDisruptionBudget | undefined =>
+  ofKind<PodDisruptionBudget>(state ?? [], 'PodDisruptionBudget')[0]
 
-function exceedsQuota(spec: PodSpec, state: State): boolean {
-  return ofKind<ResourceQuota>(state, 'ResourceQuota').some((quota) =>
-    chargesOf(spec, quota).some(([resource, amount]) => {
-      const limit = Quantity.parse(quota.status?.hard?.[resource] ?? '0')
-      return !amount || usedOf(quota, resource).add(Quantity.parse(amount)).cmp(limit) > 0
-    }),
-  )
-}
+const conditionsOf = (pod: KubeObject | undefined): string[] =>
+  ((pod as Pod | undefined)?.status?.conditions ?? []).map(({ type, status }) => `${type}=${status}`).sort()
 
-/** The budget that must allow the pod's eviction. Every running pod here is ready. */
+/** The budget that must allow the pod's eviction. A pod that is not ready is exempt while the budget has enough healthy pods. */
 function budgetOf(pod: KubeObject, state: State): PodDisruptionBudget | undefined {
   const { app, phase } = fieldsOf(pod)
-  const isCovered = app === budgeted && phase === 'Running' && !pod.metadata.deletionTimestamp
-  return isCovered ? ofKind<PodDisruptionBudget>(state, 'PodDisruptionBudget')[0] : undefined
+  const { currentHealthy = 0, desiredHealthy = 0 } = budgetIn(state)?.status ?? {}
+  const isExempt = !conditionsOf(pod).includes('Ready=True') && desiredHealthy > 0 && currentHealthy >= desiredHealthy
+  return app === budgeted && phase === 'Running' && !pod.metadata.deletionTimestamp && !isExempt ? budgetIn(state) : undefined
 }
 
 /** Returns the codes of the reasons for which the request must be refused, and of those for which it may be. */
@@ -107,9 +108,13 @@ function refusalsOf(transition: Transition): { must: number[]; may: number[] } {
   const refuse = (code: number, condition: unknown, list = must): unknown => condition && list.push(code)
   const was = old && fieldsOf(old)
   const { spec: podSpec, metadata } = (old ?? {}) as Partial<Pod>
+  const flaw = request.flaw && flaws[request.flaw]
+  if (flaw?.first.includes(verb)) return { must: [flaw.code], may }
+  if (flaw) must.push(flaw.code)
+  refuse(400, request.repeatsKey && request.fieldValidation === 'Strict')
   refuse(404, request.isAstray || (!old && !createsIfAbsent(request) && verb !== 'deletecollection'))
   refuse(409, uid && uid !== metadata?.uid)
-  refuse(409, old && resourceVersion && resourceVersion !== metadata?.resourceVersion)
+  refuse(409, old && verb !== 'get' && resourceVersion && resourceVersion !== metadata?.resourceVersion)
   refuse(409, old && verb === 'create')
   refuse(415, verb === 'strategic' && subject === 'Widget')
   refuse(422, verb === 'update' && subject === 'Widget' && !resourceVersion)
@@ -118,17 +123,16 @@ function refusalsOf(transition: Transition): { must: number[]; may: number[] } {
     const next = fieldsAfter(transition)
     refuse(422, next.app === invalidLabel || (subject === 'Widget' && next.value === longValue))
     refuse(422, metadata?.deletionTimestamp && next.finalizers?.some((one) => !was?.finalizers?.includes(one)))
+    refuse(422, next.finalizers?.includes('orphan') && next.finalizers.includes('foregroundDeletion'))
     refuse(403, setting.hasAdmission && next.app === denied)
+    // A dry run may see an earlier state of the quota.
+    const isCertain = !dryRun && !metadata?.deletionTimestamp
+    refuse(403, violatesQuota(verb === 'create' ? undefined : old, requestedOf(transition), quotasIn(before)), isCertain ? must : may)
   }
   if (verb === 'apply' && old && !request.force)
     for (const field of ['app', 'value'] as const)
       refuse(409, fields[field] && fields[field] !== was?.[field] && managersOf(old, field).some((one) => one !== request.manager))
-  if (subject === 'Pod' && verb === 'create') {
-    const spec = request.spec as PodSpec
-    refuse(403, spec.serviceAccountName)
-    // A dry run may see an earlier state of the quota.
-    refuse(403, exceedsQuota(spec, before), dryRun ? may : must)
-  }
+  if (subject === 'Pod' && verb === 'create') refuse(403, (request.spec as PodSpec).serviceAccountName)
   // The update was built from a pod that has been bound or replaced since.
   if (subject === 'Pod' && verb === 'update' && old && !isSame(request.spec, podSpec)) may.push(403, 422)
   if (subject === 'Service' && request.spec) {
@@ -145,7 +149,7 @@ function refusalsOf(transition: Transition): { must: number[]; may: number[] } {
   }
   if (verb === 'evict') {
     const budget = old && budgetOf(old, before)
-    refuse(429, budget && !budget.status?.disruptionsAllowed)
+    refuse(429, budget && (!budget.status?.disruptionsAllowed || budget.status.observedGeneration !== budget.metadata.generation))
     refuse(403, setting.hasAdmission && name === denied)
   }
   return { must, may }
@@ -167,7 +171,8 @@ function responseProblem({ setting, request, body }: Transition, object: KubeObj
   const apiVersion = apiVersionOf(resourceOf(setting, request.subject, request.version))
   return (
     differenceOf("the response's version", body.apiVersion, apiVersion) ??
-    differenceOf('the response', identityOf(body), identityOf(object))
+    differenceOf('the response', identityOf(body), identityOf(object)) ??
+    (body.apiVersion !== object.apiVersion || semanticallyEqual(body, object) ? undefined : 'the response is not the stored object')
   )
 }
 
@@ -182,7 +187,7 @@ function writeProblem(transition: Transition): string | undefined {
   if (!result) return 'stored nothing'
   const isMarked = setting.hasAdmission && writesObject(request)
   // A custom object is stored again if its CRD has another storage version.
-  const isNoChange = old && request.verb === 'merge' && request.subject !== 'Widget' && isSame(wanted, fieldsOf(old))
+  const isNoChange = old && request.verb === 'merge' && request.subject !== 'Widget' && !request.spec && isSame(wanted, fieldsOf(old))
   const oldSpec = (old as Service | undefined)?.spec
   const isAllocated = request.subject === 'Service' && request.spec && !isReleased
   const allocation = isAllocated && allocationProblem(request.spec, oldSpec, result['spec'] as ServiceSpec, setting)
@@ -192,26 +197,41 @@ function writeProblem(transition: Transition): string | undefined {
     (old && differenceOf('the uid', result.metadata.uid, old.metadata.uid)) ??
     (isMarked && !isReleased ? differenceOf("the webhook's mark", result.metadata.annotations?.[mark], wanted.app ?? '') : undefined) ??
     (request.dryRun || (isNoChange && !isMarked) ? changeIn(transition) : undefined) ??
-    (request.dryRun ? undefined : (responseProblem(transition, result) ?? chargeProblem(transition)))
+    (request.dryRun ? undefined : (responseProblem(transition, result) ?? ownerProblem(transition, result) ?? chargeProblem(transition)))
   )
 }
 
-function chargeProblem({ request, before, after, hasControllers }: Transition): string | undefined {
-  if (request.subject !== 'Pod' || request.verb !== 'create' || hasControllers) return undefined
-  for (const quota of ofKind<ResourceQuota>(before, 'ResourceQuota')) {
-    const charged = ofKind<ResourceQuota>(after, 'ResourceQuota').find(({ metadata }) => metadata.name === quota.metadata.name)
-    const charges = new Map(chargesOf(request.spec as PodSpec, quota))
-    for (const resource of Object.keys(quota.status?.hard ?? {})) {
-      const wanted = usedOf(quota, resource).add(Quantity.parse(charges.get(resource) ?? '0'))
-      if (usedOf(charged, resource).cmp(wanted) !== 0)
-        return `left ${resource} of quota ${quota.metadata.name} at ${usedOf(charged, resource)}`
-    }
-  }
-  return undefined
+function chargeProblem(transition: Transition): string | undefined {
+  const { request, old, before, after, hasControllers } = transition
+  // A quota stops counting a terminating pod after its grace period.
+  if (!writesObject(request) || hasControllers || old?.metadata.deletionTimestamp) return undefined
+  return quotaProblem(old, requestedOf(transition), [quotasIn(before), quotasIn(after)])
+}
+
+/** A write becomes a manager of the label that it changes. */
+function ownerProblem({ request: { fields, manager }, old }: Transition, result: KubeObject): string | undefined {
+  if (!fields.app || (old && fieldsOf(old).app === fields.app)) return undefined
+  const [owner, ...others] = managersOf(result, 'app')
+  return owner && others.length === 0 && (!manager || owner === manager) ? undefined : 'did not become the manager of the label'
+}
+
+/** Only an eviction that needs the budget charges it, and none in a dry run. */
+function budgetProblem({ request, before, after, span, hasControllers }: Transition, old: KubeObject): string | undefined {
+  if (request.verb !== 'evict' || hasControllers) return undefined
+  const lists = (state: State | undefined): boolean => request.name in (budgetIn(state)?.status?.disruptedPods ?? {})
+  const budget = request.dryRun ? undefined : budgetOf(old, before)
+  if (!budget) return span && !lists(span[0]) && lists(span[1]) ? 'charged the budget' : undefined
+  const { disruptionsAllowed = 0, conditions = [] } = budgetIn(after)?.status ?? {}
+  return disruptionsAllowed !== (budget.status?.disruptionsAllowed ?? 0) - 1 ||
+    !lists(after) ||
+    conditions.length + disruptionsAllowed !== 1
+    ? 'did not charge the budget once'
+    : undefined
 }
 
 /** A request can shorten a grace period, but cannot extend it. Only a pod that may be running has one. */
-function gracePeriodOf(object: KubeObject, asked: number | undefined): number {
+function gracePeriodOf(object: KubeObject, given: number | undefined): number {
+  const asked = given && Math.max(given, 1)
   const { spec, status, metadata } = object as Pod
   const current = metadata.deletionGracePeriodSeconds
   if (current !== undefined) return Math.min(asked ?? Number(current), Number(current))
@@ -221,26 +241,58 @@ function gracePeriodOf(object: KubeObject, asked: number | undefined): number {
 const deletionStartOf = ({ metadata }: KubeObject): number =>
   Date.parse(metadata.deletionTimestamp ?? '') - 1000 * Number(metadata.deletionGracePeriodSeconds)
 
+/** A delete's policy replaces the finalizers of the garbage collector. Without one they stay, and a Job orphans its pods. */
+function finalizersAfter({ subject, policy }: Request, old: KubeObject): string[] {
+  const { finalizers = [] } = old.metadata
+  const others = finalizers.filter((one) => one !== 'orphan' && one !== 'foregroundDeletion')
+  if (policy === undefined && (subject !== 'Job' || others.length < finalizers.length)) return [...finalizers].sort()
+  if (policy === false || policy === 'Background') return others.sort()
+  return [...others, policy === 'Foreground' ? 'foregroundDeletion' : 'orphan'].sort()
+}
+
+/** A delete responds with the object, or with a Status if it is gone and its kind has no use for its last state. */
+function deleteResponseProblem({ request, code, body }: Transition, old: KubeObject, stays: boolean): string | undefined {
+  // Upstream responds with an empty object to a dry run that would remove the last finalizer.
+  if (request.verb !== 'delete' || (request.dryRun && !stays && old.metadata.finalizers?.length)) return undefined
+  const isStatus = !stays && request.subject !== 'Pod' && request.subject !== 'Service'
+  const uid = body.metadata?.uid ?? valueAt(body, ['details', 'uid'])
+  const seen = [code, body.kind, uid, stays && Boolean(body.metadata?.deletionTimestamp)]
+  return differenceOf('the response', seen, [
+    stays && request.policy === false ? 202 : 200,
+    isStatus ? 'Status' : old.kind,
+    old.metadata.uid,
+    stays,
+  ])
+}
+
 function deletionProblem(transition: Transition, old: KubeObject): string | undefined {
-  const { request, next, before, after, body, hasWarning, hasControllers } = transition
-  if (hasWarning) return 'came with a warning'
-  const deletedUid = body.metadata?.uid ?? valueAt(body, ['details', 'uid'])
-  if (request.verb === 'delete' && deletedUid !== old.metadata.uid) return 'named another object'
-  if (request.dryRun) return changeIn(transition)
-  const budget = request.verb === 'evict' && !hasControllers && budgetOf(old, before)
-  const allowed = ofKind<PodDisruptionBudget>(after, 'PodDisruptionBudget')[0]?.status?.disruptionsAllowed ?? 0
-  if (budget && allowed !== (budget.status?.disruptionsAllowed ?? 0) - 1) return 'did not charge the budget once'
+  const { request, next } = transition
+  const { deletionTimestamp, generation } = old.metadata
   const seconds = gracePeriodOf(old, request.gracePeriodSeconds)
-  if (seconds === 0 && !old.metadata.finalizers?.length) return next && 'kept the object'
+  const isPending = seconds > 0 && seconds === old.metadata.deletionGracePeriodSeconds
+  const finalizers = isPending ? (fieldsOf(old).finalizers ?? []) : finalizersAfter(request, old)
+  const stays = seconds > 0 || finalizers.length > 0
+  const problem = deleteResponseProblem(transition, old, stays) ?? budgetProblem(transition, old)
+  if (problem || request.dryRun) return problem ?? changeIn(transition)
+  if (!stays) return next && 'kept the object'
   if (!next?.metadata.deletionTimestamp) return next ? 'did not mark the object' : 'removed the object too early'
-  if (request.verb === 'evict' && !(next as Pod).status?.conditions?.some(({ type }) => type === 'DisruptionTarget'))
-    return 'set no DisruptionTarget'
-  const isShortened = old.metadata.deletionTimestamp && seconds > 0
+  if (request.verb === 'evict' && !conditionsOf(next).includes('DisruptionTarget=True')) return 'set no DisruptionTarget'
   return (
     differenceOf('the grace period', next.metadata.deletionGracePeriodSeconds, seconds) ??
-    differenceOf('the object', fieldsOf(next), fieldsOf(old)) ??
-    (isShortened ? differenceOf('the start of the grace period', deletionStartOf(next), deletionStartOf(old)) : undefined)
+    differenceOf('the object', fieldsOf(next), { ...fieldsOf(old), finalizers }) ??
+    differenceOf('the generation', next.metadata.generation, generation && generation + (deletionTimestamp ? 0 : 1)) ??
+    (isPending && request.verb !== 'evict' ? changeIn(transition) : undefined) ??
+    (deletionTimestamp && seconds > 0
+      ? differenceOf('the start of the grace period', deletionStartOf(next), deletionStartOf(old))
+      : undefined)
   )
+}
+
+/** Checks the verbs whose only warnings are those about a repeated key and about the pods of a Job. */
+function warningProblem({ request, hasWarning }: Transition): string | undefined {
+  const { verb, subject, policy, repeatsKey, fieldValidation } = request
+  if (verb.startsWith('delete')) return differenceOf('a warning', hasWarning, subject === 'Job' && policy === undefined)
+  return repeatsKey === undefined ? undefined : differenceOf('a warning', hasWarning, repeatsKey && fieldValidation !== 'Ignore')
 }
 
 function problemOf(transition: Transition): string | undefined {
@@ -248,6 +300,8 @@ function problemOf(transition: Transition): string | undefined {
   const { must, may } = refusalsOf(transition)
   if (code >= 300) return must.includes(code) || may.includes(code) ? changeIn(transition) : 'had no reason for that'
   if (must.length > 0) return `had to refuse it with ${[...new Set(must)].join(' or ')}`
+  const warning = warningProblem(transition)
+  if (warning) return warning
   switch (request.verb) {
     case 'get':
       return old && responseProblem(transition, old)
@@ -258,7 +312,10 @@ function problemOf(transition: Transition): string | undefined {
     case 'bind': {
       if (request.dryRun || !old) return changeIn(transition)
       const wanted = [request.node, { ...fieldsOf(old), ...request.fields }, old.metadata.annotations?.[mark]]
-      return differenceOf('the pod', next && [(next as Pod).spec?.nodeName, fieldsOf(next), next.metadata.annotations?.[mark]], wanted)
+      return (
+        differenceOf('the pod', next && [(next as Pod).spec?.nodeName, fieldsOf(next), next.metadata.annotations?.[mark]], wanted) ??
+        differenceOf('the conditions', conditionsOf(next), [...conditionsOf(old), 'PodScheduled=True'].sort())
+      )
     }
     default:
       return writeProblem(transition)
@@ -271,13 +328,14 @@ function problemOf(transition: Transition): string | undefined {
  */
 export function objectProblem(exchange: Exchange, states: readonly State[], isAlone: boolean): string | undefined {
   const targets = states.map((state) => (exchange.request.isAstray ? undefined : targetIn(state, exchange.setting, exchange.request)))
+  const span = isAlone ? ([states[0] ?? [], states.at(-1) ?? []] as const) : undefined
   let first: string | undefined
   for (const [i, before] of states.entries())
     for (let j = states.length - 1; j >= i; j--) {
       const old = targets[i]
       const next = targets[j]
       if (isAlone && (old !== targets[0] || next !== targets.at(-1))) continue
-      const problem = problemOf({ ...exchange, before, after: states[j] ?? [], old, next })
+      const problem = problemOf({ ...exchange, before, after: states[j] ?? [], old, next, span })
       if (!problem) return undefined
       first ??= problem
     }
