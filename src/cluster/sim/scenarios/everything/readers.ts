@@ -13,11 +13,14 @@ import { type ApiObject, keyOf, pathOf } from '../../../../kubernetes/client/res
 import { isExpired, isNotFound } from '../../../../kubernetes/client/status-error.js'
 import type { Transport } from '../../../../kubernetes/client/transport.js'
 import { decodeWatch, type WatchEvent } from '../../../../kubernetes/client/watch-stream.js'
+import { checkedList, type Listing } from './lists.js'
+import { probeReads } from './read-probes.js'
 import type { Run } from './run.js'
-import { describeView, differenceAt, drawView, isCustom, nextEvent, type View, versionOf } from './views.js'
+import { contentDifference, describeView, differenceAt, drawView, isCustom, nextEvent, type View, versionOf } from './views.js'
 
-const readersCount = 3
 const connectionsPerList = 5
+/** How long a reader waits before its next list, if the store has not changed. */
+const idleMs = 2_000
 
 /** What one client has learned from a list and the events since. */
 interface Cache {
@@ -25,6 +28,8 @@ interface Cache {
   readonly objects: Map<string, ApiObject>
   /** The resourceVersion from which it resumes. */
   revision: number
+  /** How often the store had been restored when the list was sent. */
+  readonly restores: number
 }
 
 export class Readers {
@@ -39,6 +44,7 @@ export class Readers {
   constructor(run: Run) {
     this.#run = run
     this.#random = run.sim.context.random.fork('readers')
+    const readersCount = run.shape.slice?.controllers.length ? 2 : 3
     this.#reading = Promise.all(Array.from({ length: readersCount }, () => this.#read()))
   }
 
@@ -58,6 +64,7 @@ export class Readers {
       )
     // Resume the six oldest copies, which have missed the most events, and four random others.
     await Promise.all([...this.#asleep.splice(0, 6), ...this.#random.shuffle(this.#asleep).slice(0, 4)].map(catchUp))
+    await probeReads(this.#run, this.#random, () => this.#transport())
     const { lists, events } = this.#counts
     options.reporter.measured({
       measured: Math.min(lists, events),
@@ -88,6 +95,8 @@ export class Readers {
     const tolerate = (error: unknown): undefined => void (programmingErrorOf(error) && sim.context.crash(error))
     const pause = (): Promise<void> => sleep(sim.context.clock, random.below(random.pick([10, 300])), signal).catch(tolerate)
     for (; !signal.aborted; await pause()) {
+      const { length: changes } = log.objects
+      const isIdle = (): boolean => log.objects.length === changes
       const view = drawView(log, random, { hasCustom: true })
       const cache = await (random.chance(0.8) ? this.#list(view) : this.#watchList(view)).catch(tolerate)
       for (let connection = 0; cache && connection < connectionsPerList && !signal.aborted; connection++) {
@@ -95,14 +104,16 @@ export class Readers {
         const before = cache.revision
         if (await this.#watch(cache, limits, signal).then(pause, (error: unknown) => isExpired(error) || tolerate(error))) break
         if (cache.revision > before) this.#asleep.push({ ...cache, objects: new Map(cache.objects) })
+        if (isIdle()) break
       }
+      if (isIdle()) await sleep(sim.context.clock, idleMs, signal).catch(tolerate)
     }
   }
 
   async #list(view: View): Promise<Cache> {
-    const { log, sim } = this.#run
+    const { log } = this.#run
     const random = this.#random
-    const { restores, revision: latest } = log
+    const { restores } = log
     const past = random.pick(log.keys.slice(random.pick([-3, -30, -300]))).item.modRevision
     const consistency = random.pick<ListOptions>([
       {},
@@ -111,27 +122,11 @@ export class Readers {
       { resourceVersion: String(past), resourceVersionMatch: 'NotOlderThan' },
       { resourceVersion: String(past), resourceVersionMatch: 'Exact' },
     ])
-    const metadataOnly = random.chance(0.2)
-    const common = { ...view.select, metadataOnly, signal: this.#stopped.signal, timeoutMs: 5_000, limit: random.pick([0, 0, 2, 7]) }
-    let page = await this.#connect().list(view.resource, { ...common, ...consistency })
-    const revision = Number(page.resourceVersion)
-    const items = page.items
-    while (page.continue) {
-      await sleep(sim.context.clock, random.below(50), common.signal)
-      page = await this.#connect().list(view.resource, { ...common, continue: page.continue })
-      items.push(...page.items)
-    }
-    const cache = { view, revision, objects: new Map(items.map((item) => [keyOf(item), item])) }
-    // The store was restored from a backup meanwhile. The list may contain changes that the restore discarded, so it is not checked.
-    if (log.restores !== restores) return cache
-    const { resourceVersion, resourceVersionMatch } = consistency
-    const oldest = resourceVersion === undefined ? latest : Number(resourceVersion)
-    const isWrongVersion = resourceVersionMatch === 'Exact' ? revision !== oldest : revision < oldest || revision > log.revision
-    const problem = isWrongVersion ? `is at revision ${revision}` : differenceAt(log, view, revision, items)
-    if (problem)
-      this.#fail('ListMatchesStore', cache, `the list with ${JSON.stringify(consistency)}, sent at revision ${latest}, ${problem}`)
+    const options = { metadataOnly: random.chance(0.2), signal: this.#stopped.signal, limit: random.pick([0, 0, 2, 7]) }
+    const listing: Listing = { view, consistency, options, connect: () => this.#connect(), pauseMs: () => random.below(50) }
+    const { revision, items } = await checkedList(this.#run, listing)
     this.#counts.lists++
-    return cache
+    return { view, revision, restores, objects: new Map(items.map((item) => [keyOf(item), item])) }
   }
 
   /** Gets the current objects from a watch with sendInitialEvents, and checks them. The first bookmark marks the end of those objects. */
@@ -158,7 +153,7 @@ export class Readers {
       if (!object.metadata.annotations?.['k8s.io/initial-events-end'] || log.restores !== restores) return undefined
       const problem = resourceVersion !== '0' && revision < latest ? `is at revision ${revision}` : differenceAt(log, view, revision, items)
       if (problem) this.#fail('ListMatchesStore', { view }, `a watch's initial state, requested at revision ${latest}, ${problem}`)
-      return { view, revision, objects: new Map(items.map((item) => [keyOf(item), item])) }
+      return { view, revision, restores, objects: new Map(items.map((item) => [keyOf(item), item])) }
     }
     return undefined
   }
@@ -194,7 +189,10 @@ export class Readers {
       type === 'BOOKMARK' ? revision >= cache.revision && revision < (expected?.revision ?? log.revision + 1) : text === expected?.text
     if (type === 'DELETED') cache.objects.delete(keyOf(object))
     else if (type !== 'BOOKMARK') cache.objects.set(keyOf(object), object)
-    const difference = differenceAt(log, cache.view, revision, [...cache.objects.values()])
+    // Events in order keep a correct cache correct, unless a restore has replaced the history that it came from.
+    const difference =
+      (cache.restores === log.restores ? undefined : differenceAt(log, cache.view, revision, [...cache.objects.values()])) ??
+      (expected && type !== 'BOOKMARK' ? contentDifference(cache.view, object, expected.object) : undefined)
     const problem = isInOrder ? difference && `its client then ${difference}` : `the next change was ${expected?.text ?? 'none'}`
     if (problem) this.#fail('WatchMatchesStore', cache, `a watch at revision ${cache.revision} delivered ${text}, but ${problem}`)
     cache.revision = revision

@@ -1,6 +1,7 @@
 /** A view is a resource with selectors, as in a list or a watch request. The commit log determines what a client must see in a view. */
 
 import type { Random } from '../../../../base/random.js'
+import { semanticallyEqual } from '../../../../kubernetes/api/meta/equality.js'
 import { apiVersionOf, type KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import type { ListOptions } from '../../../../kubernetes/client/client.js'
 import * as api from '../../../../kubernetes/client/resources.js'
@@ -77,15 +78,34 @@ export function differenceAt(log: CommitLog, view: View, revision: number, objec
   return surplus && `has ${surplus}, which the store did not have at revision ${revision}, or has it twice`
 }
 
+/** Returns how a served object differs from the stored one, apart from its resourceVersion. It may be converted, or only metadata. */
+export function contentDifference(view: View, served: api.ApiObject, stored: KubeObject): string | undefined {
+  const isMetadata = served.apiVersion === 'meta.k8s.io/v1'
+  if (!isMetadata && served.apiVersion !== apiVersionOf(view.resource))
+    return `has ${versionOf(served)} in the version ${served.apiVersion}`
+  const contentOf = (one: KubeObject): object => ({
+    ...(isMetadata ? {} : isCustom(view.resource) ? fieldsOf(one) : one),
+    metadata: { ...one.metadata, resourceVersion: '' },
+  })
+  return semanticallyEqual(contentOf(served as KubeObject), contentOf(stored)) ? undefined : `has other content in ${versionOf(served)}`
+}
+
+interface ExpectedEvent {
+  readonly revision: number
+  readonly text: string
+  readonly object: KubeObject
+}
+
 /**
  * Returns the first event after a revision that a watch of the view must deliver. An object that starts or stops matching the view's
  * selectors appears as ADDED or DELETED.
  */
-export function nextEvent(log: CommitLog, view: View, after: number): { readonly revision: number; readonly text: string } | undefined {
+export function nextEvent(log: CommitLog, view: View, after: number): ExpectedEvent | undefined {
   for (const { type, object, previous, revision } of log.changesOf(view.resource.kind, after)) {
     const was = previous !== undefined && view.matches(previous)
     const is = type !== 'DELETED' && view.matches(object)
-    if (was || is) return { revision, text: `${is ? (was ? 'MODIFIED' : 'ADDED') : 'DELETED'} ${versionOf(object)}` }
+    if (is) return { revision, text: `${was ? 'MODIFIED' : 'ADDED'} ${versionOf(object)}`, object }
+    if (was) return { revision, text: `DELETED ${versionOf(object)}`, object: previous }
   }
   return undefined
 }
