@@ -96,7 +96,7 @@ export class Readers {
     const pause = (): Promise<void> => sleep(sim.context.clock, random.below(random.pick([10, 300])), signal).catch(tolerate)
     for (; !signal.aborted; await pause()) {
       const { length: changes } = log.objects
-      const isIdle = (): boolean => log.objects.length === changes
+      const isIdle = (): boolean => log.objects.length === changes && this.#counts.events > 0 && this.#counts.lists > 0
       const view = drawView(log, random, { hasCustom: true })
       const cache = await (random.chance(0.8) ? this.#list(view) : this.#watchList(view)).catch(tolerate)
       for (let connection = 0; cache && connection < connectionsPerList && !signal.aborted; connection++) {
