@@ -1,13 +1,13 @@
 /** The guards of the Raft core: when a member must not campaign, count a response, change the configuration or hand over leadership. */
 import t from 'tap'
+import { RaftGroup } from '../../../src/cluster/sim/scenarios/raft/group.js'
 import { leaveJoint } from '../../../src/store/raft/membership.js'
 import { createMemoryStorage } from '../../../src/store/raft/memory-storage.js'
 import { confState } from '../../../src/store/raft/types.js'
-import { Cluster } from './cluster.js'
 
 /** An idle cluster in which member 1 leads term 1 and has committed index 1. */
 function elected(options = {}, ids = [1, 2, 3]) {
-  const cluster = new Cluster('guards', ids, options)
+  const cluster = new RaftGroup('guards', ids, options)
   cluster.node(1).campaign()
   cluster.stabilize()
   return cluster
@@ -130,7 +130,7 @@ t.test('a repeated transfer request does not extend the time in which proposals 
 })
 
 t.test('a candidate that a majority rejects becomes a follower and keeps its vote', async (t) => {
-  const cluster = new Cluster('guards', [1, 2, 3], { preVote: false })
+  const cluster = new RaftGroup('guards', [1, 2, 3], { preVote: false })
   cluster.node(1).campaign()
   cluster.settle(1)
   const rejectedBy = (from) => {

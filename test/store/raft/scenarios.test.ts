@@ -1,12 +1,12 @@
 /** Tests of whole members, mostly with mock peers, for details that the scripts in scripts/ cannot observe. */
 import t from 'tap'
 import { createRandom } from '../../../src/base/random.js'
+import { RaftGroup } from '../../../src/cluster/sim/scenarios/raft/group.js'
 import type { RaftOptions } from '../../../src/store/raft/config.js'
 import { createMemoryStorage, type MemoryStorage } from '../../../src/store/raft/memory-storage.js'
 import { createRaftNode, type RaftNode } from '../../../src/store/raft/node.js'
 import type { ReadState } from '../../../src/store/raft/ready.js'
 import { type ConfState, confState, type Entry, type HardState, type Message } from '../../../src/store/raft/types.js'
-import { Cluster } from './cluster.js'
 
 const entry = (index: number, term: number): Entry => ({ index, term, type: 'normal', data: new TextEncoder().encode(`${term}.${index}`) })
 const log = (...terms: number[]): Entry[] => terms.map((term, at) => entry(at + 1, term))
@@ -151,7 +151,7 @@ t.test('reads', async (t) => {
   })
 
   t.test('at a deposed leader never complete, and a follower forwards them to the leader', async (t) => {
-    const cluster = new Cluster('reads', [1, 2, 3])
+    const cluster = new RaftGroup('reads', [1, 2, 3])
     cluster.act(1, (node) => node.campaign())
     cluster.stabilize()
     for (const pair of ['1>2', '2>1', '1>3', '3>1']) cluster.cut.add(pair)
@@ -186,7 +186,7 @@ t.test('reads', async (t) => {
 })
 
 t.test('a member that rejoins after a partition does not depose the leader', async (t) => {
-  const cluster = new Cluster('prevote', [1, 2, 3])
+  const cluster = new RaftGroup('prevote', [1, 2, 3])
   cluster.act(1, (node) => node.campaign())
   cluster.stabilize()
   for (const pair of ['1>3', '2>3']) cluster.cut.add(pair)
@@ -211,7 +211,7 @@ t.test('a leader steps down if no quorum responds', async (t) => {
 })
 
 t.test('leadership is transferred to a member that has the whole log, and proposals are dropped meanwhile', async (t) => {
-  const cluster = new Cluster('transfer', [1, 2, 3])
+  const cluster = new RaftGroup('transfer', [1, 2, 3])
   cluster.act(1, (node) => node.campaign())
   cluster.stabilize()
   cluster.act(2, (node) => node.transferLeadership(3))
@@ -310,7 +310,7 @@ t.test('a member accepts a snapshot that predates the change that added it', asy
 t.test('members with different configurations still elect a leader', async (t) => {
   // Member 1 was removed and has the longer log. Member 2 does not know that the removal is committed, so it still needs member 1's vote.
   const remove: Entry = { index: 2, term: 1, type: 'config', data: text('{"transition":"auto","changes":[{"type":"remove","id":1}]}') }
-  const cluster = new Cluster('news', [1, 2])
+  const cluster = new RaftGroup('news', [1, 2])
   for (const id of [1, 2]) {
     cluster.crash(id)
     cluster.member(id).disk.append([entry(1, 1), remove, ...(id === 1 ? [entry(3, 1)] : [])])

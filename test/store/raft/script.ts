@@ -20,12 +20,14 @@
  *            progress2=replicate/3/4               The state, match and next of follower 2
  *   expect reads name=3|none · expect network append 1>2 x1 · expect leaders 1|one|none
  */
+
+import { RaftGroup } from '../../../src/cluster/sim/scenarios/raft/group.js'
 import type { RaftOptions } from '../../../src/store/raft/config.js'
 import { type ConfigChange, encodeConfigChange } from '../../../src/store/raft/membership.js'
 import { createMemoryStorage } from '../../../src/store/raft/memory-storage.js'
 import { createRaftNode } from '../../../src/store/raft/node.js'
 import { type ConfState, confState, type Entry, type Message, type NodeId } from '../../../src/store/raft/types.js'
-import { Cluster, rethrowCrash } from './cluster.js'
+import { rethrowCrash } from './crashes.js'
 
 export interface Script {
   readonly title: string
@@ -77,7 +79,7 @@ class Interpreter {
   readonly #seed: string
   readonly #createNode: typeof createRaftNode
   readonly #savedMessages = new Map<string, Message>()
-  #cluster: Cluster | undefined
+  #cluster: RaftGroup | undefined
   /** The cluster's initial configuration. */
   #initialMembers = confState([])
 
@@ -86,7 +88,7 @@ class Interpreter {
     this.#createNode = createNode
   }
 
-  get #running(): Cluster {
+  get #running(): RaftGroup {
     if (!this.#cluster) throw new Error('a script must begin with "cluster"')
     return this.#cluster
   }
@@ -108,7 +110,7 @@ class Interpreter {
     const given = [...options(words)].map(([name, value]) => [name, values[value] ?? Number(value)])
     const settings = { ...(Object.fromEntries(given) as Partial<RaftOptions>), createNode: this.#createNode }
     this.#initialMembers = confState(voters, learners)
-    this.#cluster = new Cluster(this.#seed, [...voters, ...learners], settings, this.#initialMembers)
+    this.#cluster = new RaftGroup(this.#seed, [...voters, ...learners], settings, this.#initialMembers)
     return ''
   }
 

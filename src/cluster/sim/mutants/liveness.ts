@@ -34,6 +34,10 @@ export const livenessMutants: MutantTable = {
     about: 'a replica keeps a watch after its stream has closed',
     patches: [{ file: 'src/store/mvcc/watch-hub.ts', find: 'watchers.delete(watcher)', replace: 'false' }],
   },
+  'earlier-timer-ignored': {
+    about: 'a key that already has a timer does not get an earlier one',
+    patches: [{ file: 'src/kubernetes/client/key-timers.ts', find: 'known && known.at <= at', replace: 'known' }],
+  },
   'stopped-informer-watches': {
     about: 'an informer that is stopped leaves its watch open',
     patches: [{ file: 'src/kubernetes/client/reflector.ts', find: 'this.#watching?.abort(signal.reason)', replace: 'undefined' }],

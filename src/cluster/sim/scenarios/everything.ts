@@ -16,6 +16,7 @@ import { loadComponents } from '../mutants/load.js'
 import { runChecked } from './checkers.js'
 import { administer } from './everything/administration.js'
 import { checkAllocations } from './everything/allocations.js'
+import { checkBareParts } from './everything/bare-parts.js'
 import { CommitLog } from './everything/commit-log.js'
 import { invariantsBesideGenerated } from './everything/generated/run.js'
 import { startInformers } from './everything/informers.js'
@@ -83,6 +84,7 @@ function startStoreLoad(run: Run, plan: Plan): () => Promise<void> {
 async function runStore(run: Run, plan: Plan): Promise<void> {
   const { sim, options, shape, members } = run
   options.reporter.planStarted(plan)
+  await checkBareParts(run)
   const switchOnRarePaths = prepareRarePaths(run, plan)
   await sim.leader()
   switchOnRarePaths()

@@ -41,6 +41,17 @@ export const commitLogInvariants = [
     description: "A key with one of the store's leases is not deleted before the TTL has passed since the last renewal.",
     source: 'etcd API guarantees, lease APIs',
   },
+  {
+    name: 'RaftFollowsItsRules',
+    description:
+      'Each step of a bare Raft node is safe, and has the effects that the protocol requires. After the faults, a majority elects a leader, which then serves without any timeout.',
+    source: 'Ongaro, "Consensus: Bridging Theory and Practice"',
+  },
+  {
+    name: 'QueueMatchesModel',
+    description: 'A work queue hands out each key when it is due, to one worker at a time, and reports its delays and their causes.',
+    source: 'client-go, util/workqueue',
+  },
 ] as const
 
 export type CommitLogInvariant = (typeof commitLogInvariants)[number]['name']

@@ -8,18 +8,24 @@ const invariant: CommitLogInvariant = 'LeaseLastsItsTtl'
 const ttl = 2
 /** Faults may run a replica's clock 10 % fast. */
 const clockRateMax = 1.1
+const leasesCount = 10
+
+/** Starts the holders of several leases. Returns a function that checks them after recovery. */
+export function holdLeases(run: Run, forMs: number): () => Promise<unknown> {
+  const checks = Array.from({ length: leasesCount }, (_, i) => holdLease(run, `leased/${i}`, forMs))
+  return () => Promise.all(checks.map((check) => check()))
+}
 
 /**
- * Grants a lease with one key, and renews it for a random time. That often outlasts the `forMs` of the faults, during which each new leader
+ * Grants a lease with one key, and renews it for a random time. That can outlast the `forMs` of the faults, during which each new leader
  * extends the lease anyway. Returns a function that checks the outcome after recovery.
  */
-export function holdLeases({ sim, log, shape, fail }: Run, forMs: number): () => Promise<void> {
+function holdLease({ sim, log, shape, fail }: Run, key: string, forMs: number): () => Promise<void> {
   const { context, replicas } = sim
   const { clock } = context
-  const random = context.random.fork('leases')
+  const random = context.random.fork(key)
   const anyReplica = () => context.actor<StoreProtocol>(random.pick(replicas))
   const options = { timeoutMs: 500 }
-  const key = 'leased'
   /** When the last grant or renewal that succeeded was sent. */
   let renewedMs = clock.monotonic()
   const hold = async (untilMs: number): Promise<void> => {
@@ -30,7 +36,7 @@ export function holdLeases({ sim, log, shape, fail }: Run, forMs: number): () =>
       options,
     )
     while (clock.monotonic() < untilMs) {
-      await sleep(clock, random.between(100, 900))
+      await sleep(clock, random.between(100, 1_900))
       const sentMs = clock.monotonic()
       const renewed = await anyReplica()
         .call('leaseKeepAlive', { id }, options)
@@ -39,7 +45,7 @@ export function holdLeases({ sim, log, shape, fail }: Run, forMs: number): () =>
     }
   }
   // If a fault makes the grant or the put fail, there may be no key to check.
-  const holding = hold(clock.monotonic() + random.below(2 * forMs)).catch(() => {})
+  const holding = hold(clock.monotonic() + random.below(1.2 * forMs)).catch(() => {})
   const lastChange = () => log.keys.findLast(({ item }) => item.key === key)
   return async () => {
     await holding

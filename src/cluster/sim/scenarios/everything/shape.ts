@@ -88,7 +88,7 @@ export function shapeOf(seed: string): Shape {
   const rarePaths = drawRarePaths(random.fork('rare paths'), roles)
   const common = { replicas, store: storeSettings(random, tickMs, kind), failsOnLoggedBugs: true, hasRarePaths: rarePaths.length > 0 }
   const cluster = {
-    nodes: hasKubelets ? random.between(1, 2) : 0,
+    nodes: hasKubelets ? random.pick([1, 2, 2, 2]) : 0,
     apiServers,
     spreadsApiServers: true,
     prefills: slice !== undefined || random.chance(0.8),

@@ -34,7 +34,7 @@ export class StoreClients {
   /** For each replica, a client that sends its requests to that replica first. */
   readonly #clients = new Map<string, StoreClient>()
   #recovering: string | undefined
-  #checkLeases: (() => Promise<void>) | undefined
+  #checkLeases: (() => Promise<unknown>) | undefined
 
   constructor(run: Run) {
     const { context } = run.sim
@@ -56,7 +56,7 @@ export class StoreClients {
     const connect = components.createStoreClient
     watchEverything({ sim, recorder: this.#recorder, known: this.#known, connect }, signal)
     if (isAlone) compactSometimes({ sim, known: this.#known }, signal)
-    if (isAlone && this.#random.chance(0.3)) this.#checkLeases = holdLeases(this.#run, forMs)
+    if (isAlone && this.#random.chance(0.4)) this.#checkLeases = holdLeases(this.#run, forMs)
     const [count, everyMs] = isAlone ? [4, this.#random.pick([15, 45, 90])] : [2, 120]
     const untilMs = sim.context.clock.monotonic() + forMs
     await Promise.all(Array.from({ length: count }, (_, i) => this.#operate(`client-${i + 1}`, everyMs, untilMs)))

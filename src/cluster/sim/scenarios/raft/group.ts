@@ -1,14 +1,10 @@
 /**
- * A seeded Raft cluster in one process, for the fuzz, scenario and script tests. A crash loses whatever was not persisted, and the test can
+ * A seeded group of bare Raft nodes, without actors or time. A crash loses whatever was not persisted, and the caller can
  * drop, duplicate, delay and reorder messages. After every operation, Raft's safety properties (paper, figure 3) are checked against the
- * history of all members.
+ * history of all members, and each step against rules.ts.
  */
-import { createRandom, type Random } from '../../../src/base/random.js'
-import type { RaftOptions } from '../../../src/store/raft/config.js'
-import { decodeConfigChange } from '../../../src/store/raft/membership.js'
-import { createMemoryStorage, type MemoryStorage } from '../../../src/store/raft/memory-storage.js'
-import { createRaftNode, type RaftNode, type SubmitResult } from '../../../src/store/raft/node.js'
-import type { Ready } from '../../../src/store/raft/ready.js'
+import { createRandom, type Random } from '../../../../base/random.js'
+import { createRaftNode, type RaftNode, type SubmitResult } from '../../../../store/raft/node.js'
 import {
   type ConfState,
   confState,
@@ -18,23 +14,16 @@ import {
   type StorageAppend,
   type StorageApply,
   type StorageResponse,
-} from '../../../src/store/raft/types.js'
+} from '../../../../store/raft/types.js'
+import { createLogDisk, type LogDisk } from './log-disk.js'
+import { type ConfigChange, checked, must } from './rules.js'
 
-class SafetyViolation extends Error {}
-
-export function must(condition: unknown, message: string): asserts condition {
-  if (!condition) throw new SafetyViolation(message)
-}
-
-/** A mutant's patch is not type-checked. A patch that crashes must not count as a detected bug. */
-export function rethrowCrash(error: unknown): void {
-  if (error instanceof TypeError || error instanceof ReferenceError) throw error
-}
+type Ready = ReturnType<RaftNode['ready']>
 
 /** Only a member's disk survives a crash. */
 export interface Member {
   readonly id: NodeId
-  disk: MemoryStorage
+  disk: LogDisk
   /** Undefined while the member is down. */
   node: RaftNode | undefined
   /** Pending writes and applies, oldest first. Without asyncStorageWrites, a Ready moves from `writing` to `applying`. */
@@ -49,15 +38,15 @@ export interface Member {
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-export interface ClusterOptions extends Partial<RaftOptions> {
+export interface GroupOptions extends Partial<Parameters<typeof createRaftNode>[0]> {
   /** Replaces the production core, for example with a mutant. */
   readonly createNode?: typeof createRaftNode
 }
 
-export class Cluster {
+export class RaftGroup {
   readonly random: Random
   readonly members = new Map<NodeId, Member>()
-  readonly options: ClusterOptions
+  readonly options: GroupOptions
   network: Message[] = []
   /** The links that lose all messages, as "from>to". */
   readonly cut = new Set<string>()
@@ -65,6 +54,8 @@ export class Cluster {
   readonly leaders = new Map<number, NodeId>()
   readonly entries = new Map<string, string>()
   readonly committed = new Map<number, string>()
+  /** The term in which each entry was committed. */
+  readonly #committedIn = new Map<number, number>()
   readonly votes = new Map<string, NodeId>()
   /** Requested reads by context: the requesting member, and the lowest read index that would be linearizable. */
   readonly reads = new Map<string, { readonly id: NodeId; readonly needed: number }>()
@@ -75,7 +66,7 @@ export class Cluster {
   commitMax = 0
   #starts = 0
 
-  constructor(seed: number | string, ids: readonly NodeId[], options: ClusterOptions = {}, configuration: ConfState = confState(ids)) {
+  constructor(seed: number | string, ids: readonly NodeId[], options: GroupOptions = {}, configuration: ConfState = confState(ids)) {
     this.random = createRandom(seed)
     this.options = options
     for (const id of ids) this.add(id, configuration)
@@ -85,7 +76,7 @@ export class Cluster {
   add(id: NodeId, configuration: ConfState): void {
     this.members.set(id, {
       id,
-      disk: createMemoryStorage({ members: configuration }),
+      disk: createLogDisk(configuration),
       node: undefined,
       writing: [],
       applying: [],
@@ -97,7 +88,7 @@ export class Cluster {
   }
 
   /** Restarts a member with another disk. */
-  replaceDisk(id: NodeId, disk: MemoryStorage): void {
+  replaceDisk(id: NodeId, disk: LogDisk): void {
     this.crash(id)
     this.member(id).disk = disk
     this.start(id)
@@ -124,7 +115,8 @@ export class Cluster {
     member.commitSeen = 0
     this.#starts += 1
     const { createNode = createRaftNode, ...options } = this.options
-    member.node = createNode({ electionTicks: 5, ...options, id }, member.disk, this.random.fork(`node ${id} start ${this.#starts}`))
+    const random = this.random.fork(`node ${id} start ${this.#starts}`)
+    member.node = checked(createNode({ electionTicks: 5, ...options, id }, member.disk, random))
     this.check(member)
   }
 
@@ -151,7 +143,7 @@ export class Cluster {
     if (!this.options.asyncStorageWrites && member.writing.length + member.applying.length > 0) return false
     const ready = member.node.ready()
     this.send(ready.messages)
-    for (const read of ready.readStates) this.answer(id, read)
+    for (const read of ready.readStates) this.#answer(id, read)
     if (!this.options.asyncStorageWrites) member.writing.push(ready)
     if (ready.append) member.writing.push(ready.append)
     if (ready.apply) member.applying.push(ready.apply)
@@ -164,8 +156,8 @@ export class Cluster {
     const member = this.member(id)
     const work = member.writing.shift()
     if (!work || !member.node) return false
-    this.write(member, work)
-    if ('responses' in work) this.deliverOwn(id, work.responses)
+    this.#write(member, work)
+    if ('responses' in work) this.#deliverOwn(id, work.responses)
     else {
       this.send(work.messagesAfterPersist)
       member.applying.push(work)
@@ -174,7 +166,7 @@ export class Cluster {
   }
 
   /** Delivers the responses of a storage request: directly to the member itself, and over the network to others. */
-  private deliverOwn(id: NodeId, responses: readonly (Message | StorageResponse)[]): void {
+  #deliverOwn(id: NodeId, responses: readonly (Message | StorageResponse)[]): void {
     for (const response of responses) {
       if (response.type === 'storageAppendResponse' || response.type === 'storageApplyResponse' || response.to === id)
         this.act(id, (node) => node.step(response))
@@ -182,7 +174,7 @@ export class Cluster {
     }
   }
 
-  private write(member: Member, ready: Pick<Ready, 'snapshot' | 'entries' | 'hardState'>): void {
+  #write(member: Member, ready: Pick<Ready, 'snapshot' | 'entries' | 'hardState'>): void {
     const { disk } = member
     const before = disk.initialState().hardState
     if (ready.snapshot) {
@@ -207,13 +199,13 @@ export class Cluster {
     const member = this.member(id)
     const work = member.applying.shift()
     if (!work || !member.node) return false
-    for (const entry of 'responses' in work ? work.entries : work.committedEntries) this.applyEntry(member, entry)
-    if ('responses' in work) this.deliverOwn(id, work.responses)
+    for (const entry of 'responses' in work ? work.entries : work.committedEntries) this.#applyEntry(member, entry)
+    if ('responses' in work) this.#deliverOwn(id, work.responses)
     else this.act(id, (node) => node.advance(work))
     return true
   }
 
-  private applyEntry(member: Member, entry: Entry): void {
+  #applyEntry(member: Member, entry: Entry): void {
     const { machine } = member
     if (entry.index <= machine.applied) return
     must(entry.index === machine.applied + 1, `member ${member.id} applies ${entry.index} after ${machine.applied}`)
@@ -222,11 +214,11 @@ export class Cluster {
       `member ${member.id} applies ${describeEntry(entry)}, committed was ${this.committed.get(entry.index)}`,
     )
     machine.applied = entry.index
-    if (entry.type === 'config' && member.node) machine.members = member.node.applyConfigChange(decodeConfigChange(entry.data))
+    if (entry.type === 'config' && member.node) machine.members = member.node.applyConfigChange(changeIn(entry))
     else if (entry.data.byteLength > 0) machine.data.push(decoder.decode(entry.data))
   }
 
-  private answer(id: NodeId, read: { index: number; context: string }): void {
+  #answer(id: NodeId, read: { index: number; context: string }): void {
     const request = this.reads.get(read.context)
     must(request?.id === id, `the read ${read.context} was not requested by member ${id}`)
     const { needed } = request
@@ -267,12 +259,12 @@ export class Cluster {
 
   send(messages: readonly Message[]): void {
     for (const message of messages) {
-      if (message.type === 'voteResponse' && !message.reject) this.checkVote(message.from, message.term, message.to)
+      if (message.type === 'voteResponse' && !message.reject) this.#checkVote(message.from, message.term, message.to)
       this.network.push(message)
     }
   }
 
-  private checkVote(voter: NodeId, term: number, candidate: NodeId): void {
+  #checkVote(voter: NodeId, term: number, candidate: NodeId): void {
     const key = `${voter} in term ${term}`
     must((this.votes.get(key) ?? candidate) === candidate, `member ${key} votes for ${this.votes.get(key)} and for ${candidate}`)
     this.votes.set(key, candidate)
@@ -321,7 +313,7 @@ export class Cluster {
       this.network = [...held, ...this.network]
       if (!any) return
     }
-    throw new SafetyViolation('the cluster does not become idle')
+    must(false, 'the group does not become idle')
   }
 
   get leaderNow(): Member | undefined {
@@ -349,13 +341,13 @@ export class Cluster {
       this.entries.set(key, content)
     }
     must(log.committed >= member.commitSeen, `member ${member.id}: commit decreased from ${member.commitSeen} to ${log.committed}`)
-    for (let index = Math.max(member.commitSeen + 1, log.firstIndex); index <= log.committed; index++) this.checkCommitted(member, index)
+    for (let index = Math.max(member.commitSeen + 1, log.firstIndex); index <= log.committed; index++) this.#checkCommitted(member, index)
     member.commitSeen = log.committed
     this.commitMax = Math.max(this.commitMax, log.committed)
-    if (state.role === 'leader') this.checkLeader(member)
+    if (state.role === 'leader') this.#checkLeader(member)
   }
 
-  private checkCommitted(member: Member, index: number): void {
+  #checkCommitted(member: Member, index: number): void {
     const state = member.node?.inspect()
     const entry = state?.log.slice(index, index + 1, 0)?.[0]
     must(state && entry, `committed entry ${index} is missing from the log of ${member.id}`)
@@ -365,6 +357,7 @@ export class Cluster {
       `index ${index} is committed as ${known} and, at member ${member.id}, as ${describeEntry(entry)}`,
     )
     this.committed.set(index, describeEntry(entry))
+    if (known === undefined) this.#committedIn.set(index, state.term)
     if (state.role !== 'leader' || known !== undefined) return
     // A quorum must have a committed entry on disk.
     const has = (id: NodeId): boolean => {
@@ -378,22 +371,23 @@ export class Cluster {
     must(durable, `leader ${member.id} commits ${describeEntry(entry)} at ${index}, which no quorum has on its disks`)
   }
 
-  private checkLeader(member: Member): void {
+  #checkLeader(member: Member): void {
     const state = member.node?.inspect()
     if (!state) return
-    // Every match index must be backed by that member's disk.
+    // Every match index must be backed by that member's disk, unless a later leader may have replaced its entries.
     for (const [id, { match }] of state.progress) {
       const disk = this.members.get(id)?.disk
-      const has = disk === undefined || (disk.snapshot()?.index ?? 0) >= match || disk.lastIndex() >= match
-      must(has, `leader ${member.id} has match ${match} for ${id}, whose disk ends at ${disk?.lastIndex()}`)
+      if (!disk || disk.initialState().hardState.term > state.term) continue
+      const has = (disk.snapshot()?.index ?? 0) >= match || disk.lastIndex() >= match
+      must(has, `leader ${member.id} has match ${match} for ${id}, whose disk ends at ${disk.lastIndex()}`)
     }
     const known = this.leaders.get(state.term)
     must(known === undefined || known === member.id, `members ${known} and ${member.id} both lead term ${state.term}`)
     if (known !== undefined) return
     this.leaders.set(state.term, member.id)
-    // Leader Completeness: every committed entry is in the log of every later leader.
+    // Leader Completeness: an entry is in the log of each leader of a term after its commit. Late votes can elect one of an earlier term.
     for (const [index, content] of this.committed) {
-      if (index < state.log.firstIndex) continue
+      if (index < state.log.firstIndex || (this.#committedIn.get(index) ?? 0) > state.term) continue
       const entry = index <= state.log.lastIndex ? state.log.slice(index, index + 1, 0)?.[0] : undefined
       must(entry && describeEntry(entry) === content, `leader ${member.id} of term ${state.term} lacks committed ${content} at ${index}`)
     }
@@ -403,6 +397,9 @@ export class Cluster {
 function describeEntry(entry: Entry): string {
   return `${entry.term} ${entry.type} ${decoder.decode(entry.data)}`
 }
+
+const changeIn = ({ data }: Entry): ConfigChange =>
+  data.length === 0 ? { transition: 'auto', changes: [] } : (JSON.parse(decoder.decode(data)) as ConfigChange)
 
 function decodeMachine(data: Uint8Array): string[] {
   return data.byteLength === 0 ? [] : (JSON.parse(decoder.decode(data)) as string[])
