@@ -30,9 +30,9 @@ async function serve(t, group: string) {
   })
   await harness.pass(1_000)
   const all = (version: string): string => `/apis/${group}/${version}/namespaces/default/widgets`
-  const apply = (version: string, value: string, app = 'a') => {
+  const apply = (version: string, value: string, app = 'a', name = 'a') => {
     const apiVersion = `${group}/${version}`
-    const object = { apiVersion, kind: 'Widget', metadata: { name: 'a', labels: { app } }, spec: { [payloadOf(apiVersion)]: value } }
+    const object = { apiVersion, kind: 'Widget', metadata: { name, labels: { app } }, spec: { [payloadOf(apiVersion)]: value } }
     return harness.ask('PATCH', `${all(version)}/a?fieldManager=first`, object, {
       headers: { 'content-type': 'application/apply-patch+yaml' },
     })
@@ -45,6 +45,7 @@ async function serve(t, group: string) {
 
 t.test('an apply in another version keeps a field that the webhook renames', async (t) => {
   const { harness, all, apply } = await serve(t, 'converted-0.example.com')
+  t.equal((await apply('v2', '2', 'a', 'other')).code, 400, 'the conversion keeps a name that does not match the URL')
   await apply('v2', '2')
   t.strictSame((await harness.must(200, 'GET', `${all('v1')}/a`)).spec, { inv1: '2' })
 })

@@ -30,7 +30,7 @@ export async function withWebhookConversions<T>(
     const found = known.get(key)
     if (found) return cloneJson(found)
     // A part of an object may have no name, which a webhook can rely on.
-    const named = { ...object, metadata: { ...object.metadata, name } }
+    const named = { ...object, metadata: { ...object.metadata, name: object.metadata?.name || name } }
     const converting = converter.into(named, apiVersion, versions).then(({ metadata, ...rest }) => {
       const { name: _name, ...unnamed } = metadata
       const own = object.metadata?.name ? metadata : unnamed
