@@ -23,8 +23,12 @@ const clientsCount = 14
 /** Upstream's admission and allocation read informers, which get this long to see the previous request. */
 const informerLagMs = 150
 
-/** kube-apiserver 1.34 breaks the connection on some updates that make a Service headless. */
-const breaksUpstream = ({ action }) => action.verb === 'update' && action.spec?.clusterIP === 'None'
+/**
+ * kube-apiserver 1.34 breaks the connection on some updates that make a Service headless. It also reports a conflict for a delete whose
+ * resourceVersion matches, if the delete's policy removes the last finalizer.
+ */
+const breaksUpstream = ({ action: { verb, spec, resourceVersion, policy } }) =>
+  (verb === 'update' && spec?.clusterIP === 'None') || (resourceVersion && (policy === false || policy === 'Background'))
 
 t.test('upstream meets the rules for generated requests', { skip: noOracle, timeout }, async (t) => {
   const servers = new Servers()
@@ -63,7 +67,10 @@ t.test('upstream meets the rules for generated requests', { skip: noOracle, time
     const subjects = new Set(steps.flatMap(({ action }) => action.subject ?? []))
     const resources = [...subjects].map((subject) => resourceOf(setting, subject))
     if (subjects.has('Pod') || subjects.has('Service')) resources.push(resourceQuotas, podDisruptionBudgets)
-    const list = async (resource) => (await client.list(resource, { namespace: setting.namespace })).items
+    const list = async (resource) => {
+      const { items } = await client.list(resource, { namespace: resource.namespaced ? setting.namespace : '' })
+      return items.filter(({ metadata }) => resource.namespaced || metadata.name.startsWith(`${setting.namespace}-`))
+    }
     const versions = new Map()
     // The rules compare objects by identity.
     const shared = (one) => versions.get(one.metadata.resourceVersion) ?? (versions.set(one.metadata.resourceVersion, one) && one)

@@ -12,44 +12,34 @@ import { isExpired, isNotFound } from '../../../../kubernetes/client/status-erro
 import type { Transport } from '../../../../kubernetes/client/transport.js'
 import { decodeWatch } from '../../../../kubernetes/client/watch-stream.js'
 import type { CommitLog } from './commit-log.js'
-import type { CommitLogInvariant } from './invariants.js'
 import { checkedList, type Listing } from './lists.js'
+import { mustSucceed, type Probe } from './probes.js'
 import type { Run } from './run.js'
 import { usualCompactionMs } from './shape.js'
 import { describeView, drawView, isCustom, nextEvent, type View, versionOf } from './views.js'
 
-/** An API server may still be restarting after a restore. */
-const attemptsMax = 30
 const watchMs = 3_000
 const configMapsPath = api.pathOf(api.configMaps, 'default')
 
 interface Prober extends Run {
   readonly random: Random
   transport(): Transport
+  /** Checks the initial events of a watch. Resolves with undefined if they do not arrive. */
+  watchList(view: View): Promise<unknown>
 }
 
-/** Resolves with its problem, or rejects, if the responses are not the required ones. */
-type Probe = () => Promise<string | undefined>
-
-export async function probeReads(run: Run, random: Random, transport: () => Transport): Promise<void> {
-  const prober = { ...run, random, transport }
+export async function probeReads(prober: Prober): Promise<void> {
   // The probes that wait for seconds would cost too much with controllers and nodes.
-  const isCheap = run.shape.slice?.controllers.length === 0
+  const isCheap = prober.shape.slice?.controllers.length === 0
   const lists = Array.from({ length: isCheap ? 16 : 4 }, () => pastList(prober))
+  const states = Array.from({ length: isCheap ? 6 : 1 }, () => initialState(prober))
   const slow = isCheap ? [...refusedReads(prober), () => expiredPage(prober)] : []
+  // It needs the latest revision to stay its own.
+  if (isCheap) await mustSucceed(prober, 'WatchMatchesStore', () => sharedRevision(prober))
   await Promise.all([
-    ...[...lists, ...slow].map((probe) => mustSucceed(run, 'ListMatchesStore', probe)),
-    isCheap && mustSucceed(run, 'WatchMatchesStore', () => wholeWatches(prober)),
+    ...[...lists, ...states, ...slow].map((probe) => mustSucceed(prober, 'ListMatchesStore', probe)),
+    isCheap && mustSucceed(prober, 'WatchMatchesStore', () => wholeWatches(prober)),
   ])
-}
-
-async function mustSucceed({ sim, fail }: Run, invariant: CommitLogInvariant, probe: Probe): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
-    const problem = await probe().catch(messageOf)
-    if (!problem) return
-    if (attempt === attemptsMax) return fail({ invariant, objects: ['a read without faults'], message: problem })
-    await sleep(sim.context.clock, 1_000)
-  }
 }
 
 /** The API servers record a compaction before they start it. */
@@ -61,7 +51,7 @@ function compactedRevision(log: CommitLog): number {
 /** A list at any revision succeeds unless the store is compacted, also if the watch cache no longer reaches back to it. */
 function pastList(prober: Prober): Probe {
   const { sim, log, shape, random } = prober
-  const view = drawView(log, random, { hasCustom: true })
+  const view = drawView(log, random, { hasCustom: true, changesMax: log.objects.length })
   const revision = random.pick([...log.changesOf(view.resource.kind, 0), log]).revision
   const options = { limit: random.pick([0, 1, 2, 3]) }
   // With a limit, a resourceVersion is exact by default.
@@ -77,6 +67,42 @@ function pastList(prober: Prober): Probe {
         return isCompacted || isDeleted ? undefined : `${describeView(view)} at revision ${revision}: ${messageOf(error)}`
       },
     )
+}
+
+function initialState({ log, random, watchList }: Prober): Probe {
+  const view = drawView(log, random, { hasCustom: true, changesMax: log.objects.length })
+  const isServed = (): boolean =>
+    !isCustom(view.resource) ||
+    log.objectsAt('CustomResourceDefinition', log.revision).some(({ metadata }) => metadata.name.endsWith(`.${view.resource.group}`))
+  return async () => ((await watchList(view)) || !isServed() ? undefined : `a watch of ${describeView(view)} has no initial state`)
+}
+
+/**
+ * A write through the store's own API can give two objects one revision. A watch of both must not resume from it, because its client may
+ * have seen only the first. So no list may end at it either.
+ */
+async function sharedRevision({ sim, components }: Prober): Promise<string | undefined> {
+  const namespace = `shared-${sim.context.ids.suffix()}`
+  const put = (name: string) => {
+    const object = { metadata: { name, namespace, uid: name, labels: { name } }, apiVersion: 'v1', kind: 'Secret' }
+    return { type: 'put', key: `/registry/secrets/${namespace}/${name}`, value: new TextEncoder().encode(JSON.stringify(object)) } as const
+  }
+  const store = components.createStoreClient(sim.context, sim.replicas)
+  const { revision } = await store.txn({ compare: [], success: [put('a'), put('b')], failure: [] })
+  const { items, resourceVersion } = await sim.client.list(api.secrets, { namespace })
+  const resume = async (from: unknown, select: object): Promise<string> => {
+    try {
+      for await (const _ of await sim.client.watch(api.secrets, { namespace, resourceVersion: String(from), timeoutSeconds: 1, ...select }))
+        return 'an event'
+      return 'nothing'
+    } catch (error) {
+      return isExpired(error) ? 'expired' : messageOf(error)
+    }
+  }
+  const selections = [{}, { labelSelector: 'name=a' }, { fieldSelector: 'metadata.name=a' }]
+  const results = await Promise.all([...selections.map((select) => resume(revision, select)), resume(resourceVersion, {})])
+  const seen = [...items.map(({ metadata }) => Number(metadata.resourceVersion) - revision), ...results].join()
+  return seen === '0,0,expired,nothing,nothing,nothing' ? undefined : `two objects of one revision, and their watches, gave ${seen}`
 }
 
 function refusedReads({ log, shape, transport }: Prober): Probe[] {

@@ -64,7 +64,8 @@ export class Readers {
       )
     // Resume the six oldest copies, which have missed the most events, and four random others.
     await Promise.all([...this.#asleep.splice(0, 6), ...this.#random.shuffle(this.#asleep).slice(0, 4)].map(catchUp))
-    await probeReads(this.#run, this.#random, () => this.#transport())
+    const watchList = (view: View): Promise<unknown> => this.#watchList(view, sim.context.signal)
+    await probeReads({ ...this.#run, random: this.#random, transport: () => this.#transport(), watchList })
     const { lists, events } = this.#counts
     options.reporter.measured({
       measured: Math.min(lists, events),
@@ -98,7 +99,7 @@ export class Readers {
       const { length: changes } = log.objects
       const isIdle = (): boolean => log.objects.length === changes && this.#counts.events > 0 && this.#counts.lists > 0
       const view = drawView(log, random, { hasCustom: true })
-      const cache = await (random.chance(0.8) ? this.#list(view) : this.#watchList(view)).catch(tolerate)
+      const cache = await (random.chance(0.8) ? this.#list(view) : this.#watchList(view, signal)).catch(tolerate)
       for (let connection = 0; cache && connection < connectionsPerList && !signal.aborted; connection++) {
         const limits = { forMs: random.pick([100, 400, 1_300]), events: random.pick([1, 1, 3, 100]) }
         const before = cache.revision
@@ -130,14 +131,14 @@ export class Readers {
   }
 
   /** Gets the current objects from a watch with sendInitialEvents, and checks them. The first bookmark marks the end of those objects. */
-  async #watchList(view: View): Promise<Cache | undefined> {
+  async #watchList(view: View, signal: AbortSignal): Promise<Cache | undefined> {
     const { log } = this.#run
     const { restores, revision: latest } = log
     const { namespace, ...selectors } = view.select
     const resourceVersion = this.#random.pick(['', '0', String(latest)])
     const query = { ...selectors, watch: '1', sendInitialEvents: '1', allowWatchBookmarks: '1', resourceVersionMatch: 'NotOlderThan' }
     const path = `${pathOf(view.resource, namespace)}?${new URLSearchParams({ ...query, resourceVersion, timeoutSeconds: '3' })}`
-    const { status, chunks } = await this.#transport().open({ method: 'GET', path }, { signal: this.#stopped.signal })
+    const { status, chunks } = await this.#transport().open({ method: 'GET', path }, { signal })
     const items: ApiObject[] = []
     if (status !== 200) {
       await readAll(chunks)

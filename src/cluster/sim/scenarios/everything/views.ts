@@ -22,11 +22,11 @@ const resources: readonly api.ResourceType[] = [
 export const isCustom = (resource: api.ResourceType): boolean => !resources.includes(resource)
 
 /** Picks a random view. It contains an object that has changed recently, because such an object is likely to change again. */
-export function drawView(log: CommitLog, random: Random, { hasCustom = false } = {}): View {
+export function drawView(log: CommitLog, random: Random, { hasCustom = false, changesMax = 200 } = {}): View {
   const version = random.pick(widgetVersions)
   const resourceOf = (object: KubeObject): api.ResourceType | undefined =>
     resources.find(({ kind }) => kind === object.kind) ?? (hasCustom ? widgetsOf(object, version) : undefined)
-  const recent = log.objects.slice(-200).filter(({ object }) => resourceOf(object))
+  const recent = log.objects.slice(-changesMax).filter(({ object }) => resourceOf(object))
   const kinds = [...new Set(recent.map(({ object }) => object.kind))]
   const kind = kinds.length > 0 ? random.pick(kinds) : 'Pod'
   const { object } = recent.findLast((change) => change.object.kind === kind) ?? {}
@@ -47,7 +47,7 @@ export function drawView(log: CommitLog, random: Random, { hasCustom = false } =
   }
   if (isCustom(resource)) {
     const { value = '' } = fieldsOf(object)
-    const fieldSelector = `spec.${payloadOf(apiVersionOf(resource))}=${value}`
+    const fieldSelector = `spec.${payloadOf(apiVersionOf(resource))}=${value.replace('\\', '\\\\')}`
     selectors.push([{ fieldSelector }, (one) => (fieldsOf(one).value ?? '') === value])
   }
   if (kind === 'Pod') selectors.push([{ fieldSelector: `spec.nodeName=${nodeOf(object)}` }, (pod) => nodeOf(pod) === nodeOf(object)])

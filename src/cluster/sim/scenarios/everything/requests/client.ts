@@ -2,7 +2,7 @@
 import { sleep } from '../../../../../base/clock.js'
 import { programmingErrorOf } from '../../../../../base/programming-error.js'
 import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
-import { namespaces } from '../../../../../kubernetes/client/resources.js'
+import { keyOf, namespaces } from '../../../../../kubernetes/client/resources.js'
 import type { Transport } from '../../../../../kubernetes/client/transport.js'
 import type { User } from '../../controllers/user.js'
 import { mustHold } from '../../scenario.js'
@@ -98,9 +98,10 @@ export class RequestClient {
     for (const subject of this.#subjects) {
       const resource = resourceOf(this.#setting, subject)
       for (const { metadata } of state.filter(({ kind }) => kind === resource.kind)) {
-        const key = `${metadata.namespace}/${metadata.name}`
+        const key = keyOf({ metadata })
         if (metadata.finalizers?.length) await user.release(resource, key)
         if (disposable.includes(subject)) await user.delete(resource, key, { gracePeriodSeconds: 0, propagationPolicy: 'Background' })
+        if (subject === 'Namespace') await this.#fixtures.finalize(key)
       }
     }
     if (deletesDefinition && this.#subjects.has('Widget')) await this.#fixtures.deleteDefinition()
@@ -123,7 +124,8 @@ export class RequestClient {
       const { code, problem } = await this.#send(transport, action)
       if (code >= 500) this.#doubt(action)
       if (!problem) return
-      const mayBeFault = code >= 500 || injectedCodes.includes(code)
+      // A fault that serves reads from the past can meet the compaction.
+      const mayBeFault = code >= 500 || injectedCodes.includes(code) || (code === 410 && action.verb === 'get')
       if (!mayBeFault || clock.monotonic() > deadline)
         mustHold([
           {
@@ -137,7 +139,8 @@ export class RequestClient {
   }
 
   async #send(transport: Transport, drawn: Request): Promise<{ code: number; problem: string | undefined }> {
-    const setting = this.#setting
+    // The webhooks select by namespace.
+    const setting = drawn.subject === 'Namespace' ? { ...this.#setting, hasAdmission: false } : this.#setting
     const { state, statesSince } = await this.#stage.observe()
     const request = completed(drawn, targetIn(state, setting, drawn))
     const finishedBefore = this.#counts.finished

@@ -9,7 +9,7 @@ import { denied, locked } from './webhooks.js'
 
 export const names: readonly string[] = ['a', 'b', denied]
 /** The kinds whose objects a client deletes at its end, and which may therefore get a finalizer of the garbage collector. */
-export const disposable: readonly Subject[] = ['ConfigMap', 'Job', 'Pod']
+export const disposable: readonly Subject[] = ['ConfigMap', 'Job', 'Namespace', 'Pod']
 /** The value of a precondition that is to be taken from the object when the request is sent. */
 export const current = 'current'
 
@@ -23,11 +23,14 @@ export interface Step {
   readonly action: Request | { readonly refill: Refill } | { readonly storageVersion: string }
 }
 
+/** The API server edits JSON as text in places, which these characters could mislead. */
+const values = ['}', '"', '\\']
 const stepsCount = 70
 const common: readonly Verb[] = ['get', 'create', 'create', 'create', 'update', 'merge', 'merge', 'strategic', 'json', 'delete', 'delete']
 const verbsOf: Readonly<Record<Subject, readonly Verb[]>> = {
   ConfigMap: [...common, 'apply', 'apply', 'apply', 'apply'],
   Job: ['create', 'create', 'merge', 'delete', 'delete'],
+  Namespace: ['create', 'create', 'merge', 'update', 'delete', 'delete', 'delete'],
   Pod: [...common, 'create', 'status', 'status', 'status', 'bind', 'bind', 'evict', 'evict', 'evict'],
   Service: [...common, 'update', 'update', 'update', 'update'],
   Widget: [...common, 'apply', 'status'],
@@ -59,7 +62,7 @@ function drawSpec(random: Random, setting: Setting, subject: Subject): object | 
 /** Gives a request a flaw, or one of its other forms. */
 function drawVariant(random: Random, request: Request): Request {
   const { verb, subject, uid, resourceVersion, dryRun } = request
-  const flaws = flawsOf(verb)
+  const flaws = subject === 'Namespace' ? [] : flawsOf(verb)
   if (!dryRun && flaws.length > 0 && random.chance(0.04 * flaws.length)) return { ...request, flaw: random.pick(flaws) }
   const hasBody = !['get', 'merge', 'strategic', 'json', 'status'].includes(verb)
   const isWhole = verb === 'create' || verb === 'update'
@@ -75,17 +78,19 @@ function drawVariant(random: Random, request: Request): Request {
 
 function drawRequest(random: Random, setting: Setting, subject: Subject, name: string, wanted?: Verb): Request {
   const maybe = <T>(probability: number, ...values: T[]): T | undefined => (random.chance(probability) ? random.pick(values) : undefined)
-  const verb = wanted ?? maybe<Verb>(0.04, 'deletecollection') ?? random.pick(verbsOf[subject])
+  const verb = wanted ?? maybe<Verb>(subject === 'Namespace' ? 0 : 0.04, 'deletecollection') ?? random.pick(verbsOf[subject])
   const version = subject === 'Widget' ? random.pick(widgetVersions) : 'v1'
   const app = maybe(0.15, denied, locked, invalidLabel) ?? maybe(0.7, budgeted, budgeted, 'b')
-  const value = maybe(0.05, longValue) ?? random.pick(['1', '2', '3'])
+  const value = maybe(0.05, longValue) ?? random.pick(values)
   const finalizers = maybe(0.5, [], [], ['example.com/x'], ['example.com/x', subject === 'ConfigMap' ? 'orphan' : 'example.com/y'])
   const phase = subject === 'Pod' || subject === 'Widget' ? random.pick(['Running', 'Running', 'Running', 'Pending']) : undefined
   const fields: Fields = { app, value, finalizers, phase: maybe(0.2, phase) }
   const uid = maybe(0.3, current, current, 'earlier')
   const resourceVersion = maybe(subject === 'Widget' && verb === 'update' ? 0.9 : 0.3, current, current, current, '1')
   const gracePeriodSeconds = maybe(0.6, 0, 0, 0, -1, 500, 500, 900)
-  const policy = disposable.includes(subject) ? maybe<Request['policy']>(0.6, 'Orphan', 'Foreground', 'Background', true, false) : undefined
+  // Upstream takes `false` for Foreground if it deletes a namespace.
+  const policies = ['Orphan', 'Foreground', 'Background', true, subject === 'Namespace'] as const
+  const policy = disposable.includes(subject) ? maybe<Request['policy']>(0.6, ...policies) : undefined
   const spec = drawSpec(random, setting, subject)
   const base = {
     verb,
@@ -99,7 +104,7 @@ function drawRequest(random: Random, setting: Setting, subject: Subject, name: s
     case 'get':
       return { ...base, resourceVersion: maybe(0.5, current) }
     case 'create':
-      return { ...base, fields, spec, ...(random.chance(0.03) && { isAstray: true }) }
+      return { ...base, fields, spec, ...(subject !== 'Namespace' && random.chance(0.03) && { isAstray: true }) }
     case 'update':
       return { ...base, fields, spec, uid, resourceVersion }
     case 'merge':
@@ -144,6 +149,7 @@ function drawRefill(random: Random): Refill {
 function sequelsOf({ verb, subject }: Request): readonly Verb[] {
   if (verb === 'create') return subject === 'Pod' ? ['status', 'status', 'bind'] : verbsOf[subject].filter((one) => one !== 'create')
   if (verb === 'status' && subject === 'Pod') return ['evict', 'evict', 'merge']
+  if (verb === 'delete' && subject === 'Namespace') return ['delete', 'update', 'update', 'merge']
   if (verb === 'bind') return ['status', 'delete']
   // Whatever was freed is asked for at once, from a server that may not know yet.
   return verb.startsWith('delete') || verb === 'evict' ? ['create', 'create', 'delete'] : []
@@ -153,7 +159,9 @@ function sequelsOf({ verb, subject }: Request): readonly Verb[] {
 function drawSubjects(random: Random, { index }: Setting): Subject[] {
   const firsts: readonly (readonly Subject[])[] = [['Pod', 'Service', 'Widget', 'Widget'], ['Pod'], ['Service'], ['ConfigMap']]
   const first = random.pick(firsts[index % firsts.length] ?? [])
-  return random.chance(0.5) ? [first] : [first, first, random.pick<Subject>(['Job', 'Job', 'Widget', 'Widget', 'Pod'])]
+  // The only client of a whole cluster has the index 0. Its namespaces would keep the namespace controller busy.
+  const second = random.pick<Subject>(['Job', 'Widget', index > 0 ? 'Namespace' : 'Pod'])
+  return random.chance(0.25) ? [first] : [first, first, second]
 }
 
 /** The steps take about `durationMs`. Some come in bursts, so that they meet an API server that lags. */

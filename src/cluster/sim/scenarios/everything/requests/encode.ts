@@ -6,7 +6,7 @@ import { pathOf } from '../../../../../kubernetes/client/resources.js'
 import type { ApiRequest } from '../../../../../kubernetes/client/transport.js'
 import { schemaOf } from '../generated/edits.js'
 import { type Draft, flaws } from './flaws.js'
-import { type Fields, pathsOf, type Request, resourceOf, type Setting } from './request.js'
+import { type Fields, nameOf, pathsOf, type Request, resourceOf, type Setting } from './request.js'
 
 type Tree = Record<string, unknown>
 
@@ -18,9 +18,10 @@ const textsOf = (values: object): Record<string, string> =>
   Object.fromEntries(Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]])))
 
 function draftOf(setting: Setting, request: Request): Draft {
-  const { verb, name, fields, uid, resourceVersion, gracePeriodSeconds, policy, form } = request
+  const { verb, fields, uid, resourceVersion, gracePeriodSeconds, policy, form } = request
   const resource = resourceOf(setting, request.subject, request.version)
-  const namespace = request.isAstray ? 'absent' : setting.namespace
+  const name = nameOf(setting, request)
+  const namespace = resource.namespaced ? (request.isAstray ? 'absent' : setting.namespace) : undefined
   const type = { apiVersion: apiVersionOf(resource), kind: resource.kind }
   const metadata = { name, namespace, uid, resourceVersion }
   const given = Object.entries(pathsOf(type)).flatMap(([field, path]) => {
@@ -51,7 +52,7 @@ function draftOf(setting: Setting, request: Request): Draft {
     case 'create':
       return send('POST', all, object, whole)
     case 'update':
-      return send('PUT', one, object, whole)
+      return send('PUT', resource.namespaced ? one : `${one}/finalize`, object, whole)
     case 'merge':
       return send('PATCH', one, mergePatch, 'merge-patch+json')
     case 'strategic':

@@ -1,5 +1,6 @@
 /** The objects on which a client's requests depend: its namespace, quotas, disruption budget, CRD and webhooks. */
 import * as api from '../../../../../kubernetes/client/resources.js'
+import { isNotFound } from '../../../../../kubernetes/client/status-error.js'
 import type { User } from '../../controllers/user.js'
 import { payloadOf, resourceOf, type Setting, type Subject, widgetVersions } from './request.js'
 import { budgeted } from './rules.js'
@@ -69,6 +70,13 @@ export class Fixtures {
       const filled = await client.updateStatus(api.podDisruptionBudgets, { ...budget, status })
       return !isBehind || client.update(api.podDisruptionBudgets, { ...filled, spec: { ...filled.spec, minAvailable: generation + 1 } })
     })
+  }
+
+  /** Does the work of the namespace controller for an empty namespace. */
+  finalize(name: string): Promise<void> {
+    const object = { apiVersion: 'v1', kind: 'Namespace', metadata: { name } }
+    const update = () => this.#user.sim.client.update(api.namespaces, object, { subresource: 'finalize' })
+    return this.#user.retry(`finalize ${name}`, () => update().catch(isNotFound))
   }
 
   async untilCounted(): Promise<void> {

@@ -3,7 +3,7 @@ import { isRecord } from '../../../../../base/records.js'
 import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
 import * as api from '../../../../../kubernetes/client/resources.js'
 
-export type Subject = 'ConfigMap' | 'Job' | 'Pod' | 'Service' | 'Widget'
+export type Subject = 'ConfigMap' | 'Job' | 'Namespace' | 'Pod' | 'Service' | 'Widget'
 type Patch = 'merge' | 'strategic' | 'json' | 'apply' | 'status'
 export type Verb = 'get' | 'create' | 'update' | Patch | 'delete' | 'deletecollection' | 'bind' | 'evict'
 export type FlawName =
@@ -75,8 +75,14 @@ const convertedPrefix = 'converted-'
 export function resourceOf({ index, hasConversion }: Setting, subject: Subject, version = 'v1'): api.ResourceType {
   const group = `${hasConversion ? convertedPrefix : 'plain-'}${index}.example.com`
   const widgets = api.resourceType(`${group}/${version}`, plural, `Widget${index}`)
-  return { ConfigMap: api.configMaps, Job: api.jobs, Pod: api.pods, Service: api.services, Widget: widgets }[subject]
+  return { ConfigMap: api.configMaps, Job: api.jobs, Namespace: api.namespaces, Pod: api.pods, Service: api.services, Widget: widgets }[
+    subject
+  ]
 }
+
+/** A client's own namespaces are named after the one that holds its other objects. */
+export const nameOf = ({ namespace }: Setting, { subject, name }: Request): string =>
+  subject === 'Namespace' ? `${namespace}-${name}` : name
 
 /** Returns the resource of a generated custom object, in one of its versions. */
 export function widgetsOf({ apiVersion, kind }: KubeObject, version: string): api.ResourceType | undefined {

@@ -8,7 +8,7 @@ import type { Pod, PodSpec, ResourceQuota, Service, ServiceSpec } from '../../..
 import type { PodDisruptionBudget } from '../../../../../kubernetes/api/types/policy-v1.js'
 import { flaws } from './flaws.js'
 import { quotaProblem, violatesQuota } from './quotas.js'
-import { type Fields, fieldsOf, pathsOf, type Request, resourceOf, type Setting, valueAt } from './request.js'
+import { type Fields, fieldsOf, nameOf, pathsOf, type Request, resourceOf, type Setting, type Subject, valueAt } from './request.js'
 import { allocationProblem, serviceRefusals } from './services.js'
 import { denied, locked, mark } from './webhooks.js'
 
@@ -44,12 +44,17 @@ export const longValue = 'long'
 export const budgeted = 'a'
 export const graceSeconds = 600
 
+const firstPhases: Partial<Record<Subject, string>> = { Namespace: 'Active', Pod: 'Pending' }
+/** Whether a namespace has the finalizer in its spec that only an update of `finalize` removes. */
+const isUnfinalized = (object: KubeObject): boolean => valueAt(object, ['spec', 'finalizers']) !== undefined
+
 const ofKind = <T>(state: State, kind: string): T[] => state.filter((one) => one.kind === kind) as T[]
 
 const quotasIn = (state: State): ResourceQuota[] => ofKind(state, 'ResourceQuota')
 
-export function targetIn(state: State, setting: Setting, { subject, name }: Request): KubeObject | undefined {
-  const { kind } = resourceOf(setting, subject)
+export function targetIn(state: State, setting: Setting, request: Request): KubeObject | undefined {
+  const { kind } = resourceOf(setting, request.subject)
+  const name = nameOf(setting, request)
   return state.find((one) => one.kind === kind && one.metadata.name === name)
 }
 
@@ -66,7 +71,7 @@ function managersOf(object: KubeObject, field: keyof Fields): (string | undefine
 /** The fields that a successful write gives the object. */
 function fieldsAfter({ request, old }: Transition): Fields {
   const { verb, subject, fields, manager } = request
-  const was: Fields = old ? fieldsOf(old) : { phase: subject === 'Pod' ? 'Pending' : undefined }
+  const was: Fields = old ? fieldsOf(old) : { phase: firstPhases[subject] }
   if (verb === 'status') return { ...was, phase: fields.phase }
   const kept = verb === 'update' ? {} : was
   const givesUpLabel = verb === 'apply' && old && isSame(managersOf(old, 'app'), [manager])
@@ -181,7 +186,9 @@ function writeProblem(transition: Transition): string | undefined {
   const wanted = fieldsAfter(transition)
   const wrongCode = differenceOf('the code', code, old ? 200 : 201)
   if (wrongCode) return wrongCode
-  const isReleased = old?.metadata.deletionTimestamp && !old.metadata.deletionGracePeriodSeconds && wanted.finalizers?.length === 0
+  const isFinalized = old && (request.verb === 'update' || !isUnfinalized(old))
+  const isReleased =
+    isFinalized && old.metadata.deletionTimestamp && !old.metadata.deletionGracePeriodSeconds && wanted.finalizers?.length === 0
   if (isReleased && !request.dryRun) return next && 'kept an object that nothing holds'
   const result = request.dryRun ? body : next
   if (!result) return 'stored nothing'
@@ -265,8 +272,20 @@ function deleteResponseProblem({ request, code, body }: Transition, old: KubeObj
   ])
 }
 
+/** The first delete marks a namespace, and later ones change nothing until it is finalized. */
+function namespaceProblem(transition: Transition, old: KubeObject): string | undefined {
+  const { request, next } = transition
+  if (request.dryRun) return changeIn(transition)
+  const isHeld = isUnfinalized(old) || old.metadata.finalizers?.includes('example.com/x')
+  if (isHeld && !next?.metadata.deletionTimestamp) return 'did not leave the namespace terminating'
+  if (old.metadata.deletionTimestamp) return isUnfinalized(old) ? changeIn(transition) : undefined
+  const wanted = { ...fieldsOf(old), finalizers: finalizersAfter(request, old), phase: 'Terminating' }
+  return next || wanted.finalizers.length > 0 ? differenceOf('the namespace', next && fieldsOf(next), wanted) : undefined
+}
+
 function deletionProblem(transition: Transition, old: KubeObject): string | undefined {
   const { request, next } = transition
+  if (request.subject === 'Namespace') return namespaceProblem(transition, old)
   const { deletionTimestamp, generation } = old.metadata
   const seconds = gracePeriodOf(old, request.gracePeriodSeconds)
   const isPending = seconds > 0 && seconds === old.metadata.deletionGracePeriodSeconds

@@ -18,7 +18,8 @@ function observerOf(log: CommitLog, namespace: string): Stage['observe'] {
   let seen = 0
   const catchUp = (): void => {
     for (const { type, object } of log.objects.slice(seen)) {
-      if (object.metadata.namespace !== namespace) continue
+      const isOwn = object.kind === 'Namespace' ? object.metadata.name.startsWith(`${namespace}-`) : object.metadata.namespace === namespace
+      if (!isOwn) continue
       const others = (states.at(-1) ?? []).filter(({ kind, metadata }) => kind !== object.kind || metadata.name !== object.metadata.name)
       states.push(type === 'DELETED' ? others : [...others, object])
     }
