@@ -62,7 +62,7 @@ t.test('upstream meets the rules for generated requests', { skip: noOracle, time
       isDualStack: false,
     }
     const steps = drawSteps(random, setting, 1)
-      .filter((step) => !breaksUpstream(step))
+      .filter((step) => !breaksUpstream(step) && !step.action.term)
       .map((step) => ({ ...step, pauseMs: informerLagMs, overlaps: false }))
     const subjects = new Set(steps.flatMap(({ action }) => action.subject ?? []))
     const resources = [...subjects].map((subject) => resourceOf(setting, subject))

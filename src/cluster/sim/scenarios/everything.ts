@@ -15,6 +15,7 @@ import type { Plan } from '../../../faults/plan/plan.js'
 import { loadComponents } from '../mutants/load.js'
 import { runChecked } from './checkers.js'
 import { administer } from './everything/administration.js'
+import { probeAllocation } from './everything/allocation-probes.js'
 import { checkAllocations } from './everything/allocations.js'
 import { checkBareParts } from './everything/bare-parts.js'
 import { CommitLog } from './everything/commit-log.js'
@@ -132,6 +133,7 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
     checkAllocations(run)
   }
   await Promise.all([readers.finish(), checkInformers()])
+  if (slice?.controllers.length === 0) await probeAllocation(run)
   if (!shape.breaksMinority || plan.steps.length === 0) return
   const watchMayEnd = shape.settings.apiServer?.compactionMs !== usualCompactionMs
   await clusterMustServe(sim, await pickMinority(sim, options.seed), deploymentName, { watchMayEnd })

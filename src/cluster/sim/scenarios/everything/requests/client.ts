@@ -10,7 +10,7 @@ import type { CommitLogInvariant } from '../invariants.js'
 import { current, disposable, names, type Step } from './draw.js'
 import { encode } from './encode.js'
 import { Fixtures, limited, type WebhookServer } from './fixtures.js'
-import { type Request, resourceOf, type Setting, type Subject } from './request.js'
+import { acquireTimes, type Request, resourceOf, type Setting, type Subject } from './request.js'
 import { type Exchange, objectProblem, type State, targetIn } from './rules.js'
 
 const invariant: CommitLogInvariant = 'ResponseIsJustified'
@@ -63,6 +63,7 @@ export class RequestClient {
     const { user, servers, webhooks, hasControllers } = this.#stage
     if (this.#steps.length === 0) return
     await user.create(namespaces, this.#setting.namespace)
+    await this.#fixtures.acquire(acquireTimes[0])
     if (this.#hasLimits) {
       await this.#fixtures.createLimits()
       await (hasControllers ? this.#fixtures.untilCounted() : this.#fixtures.refill())
@@ -117,6 +118,7 @@ export class RequestClient {
     const { user, servers, hasControllers, failingMsMax } = this.#stage
     const { clock } = user.sim.context
     if ('refill' in action) return hasControllers || !this.#hasLimits ? undefined : this.#fixtures.refill(action.refill)
+    if ('acquireTime' in action) return this.#fixtures.acquire(action.acquireTime)
     if (!isRequest(action)) return this.#subjects.has('Widget') ? this.#fixtures.storeIn(action.storageVersion) : undefined
     const deadline = clock.monotonic() + failingMsMax
     for (let attempt = 0; ; attempt++) {

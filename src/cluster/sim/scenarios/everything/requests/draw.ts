@@ -2,7 +2,7 @@
 import type { Random } from '../../../../../base/random.js'
 import { limited, type Refill } from './fixtures.js'
 import { flawsOf } from './flaws.js'
-import { type Fields, type Request, type Setting, type Subject, type Verb, widgetVersions } from './request.js'
+import { acquireTimes, type Fields, leader, type Request, type Setting, type Subject, type Verb, widgetVersions } from './request.js'
 import { budgeted, graceSeconds, invalidLabel, longValue } from './rules.js'
 import { drawServiceSpec } from './services.js'
 import { denied, locked } from './webhooks.js'
@@ -19,8 +19,8 @@ export interface Step {
   readonly turn: number
   /** Whether the next step starts without waiting for this one. */
   readonly overlaps: boolean
-  /** A version becomes the CRD's storage version. */
-  readonly action: Request | { readonly refill: Refill } | { readonly storageVersion: string }
+  /** A version becomes the CRD's storage version, and a time the start of the Lease's term. */
+  readonly action: Request | { readonly refill: Refill } | { readonly storageVersion: string } | { readonly acquireTime: string }
 }
 
 /** The API server edits JSON as text in places, which these characters could mislead. */
@@ -182,7 +182,10 @@ export function drawSteps(random: Random, setting: Setting, durationMs: number):
     if (isRefilled) pauseMs = 0
     do {
       const request = drawRequest(random, setting, subject, name, verbs.length > 0 ? random.pick(verbs) : undefined)
-      add(drawVariant(random, request), pauseMs)
+      const isFenced = ['create', 'update', 'merge'].includes(request.verb) && random.chance(0.12)
+      if (isFenced) add({ acquireTime: random.pick(acquireTimes) })
+      const term = { holderIdentity: random.chance(0.85) ? leader : 'other', acquireTime: random.pick(acquireTimes) }
+      add(isFenced ? { ...request, term } : drawVariant(random, request), pauseMs)
       pauseMs = 0
       verbs = sequelsOf(request)
     } while (verbs.length > 0 && random.chance(0.7))

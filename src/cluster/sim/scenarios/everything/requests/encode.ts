@@ -1,12 +1,13 @@
 /** The HTTP forms of a generated request. All forms of one request mean the same, so the rules do not know which was sent. */
 import { encodeProtobuf } from '../../../../../kubernetes/api/codec/protobuf.js'
 import { toYaml } from '../../../../../kubernetes/api/codec/yaml-text.js'
+import { formatLeaseTerm, leaseTermHeader } from '../../../../../kubernetes/api/meta/lease-term.js'
 import { apiVersionOf } from '../../../../../kubernetes/api/meta/object.js'
 import { pathOf } from '../../../../../kubernetes/client/resources.js'
 import type { ApiRequest } from '../../../../../kubernetes/client/transport.js'
 import { schemaOf } from '../generated/edits.js'
 import { type Draft, flaws } from './flaws.js'
-import { type Fields, nameOf, pathsOf, type Request, resourceOf, type Setting } from './request.js'
+import { type Fields, leader, nameOf, pathsOf, type Request, resourceOf, type Setting } from './request.js'
 
 type Tree = Record<string, unknown>
 
@@ -108,5 +109,6 @@ export function encode(setting: Setting, request: Request): ApiRequest {
   const { method, format } = draft
   const path = `${draft.path}?${new URLSearchParams(draft.query)}`
   if (method === 'GET' || (method === 'DELETE' && request.form === 'url')) return { method, path }
-  return { method, path, headers: { 'content-type': `application/${format}` }, body: bodyOf(setting, request, draft) }
+  const fence = request.term && { [leaseTermHeader]: formatLeaseTerm({ namespace: setting.namespace, name: leader, ...request.term }) }
+  return { method, path, headers: { 'content-type': `application/${format}`, ...fence }, body: bodyOf(setting, request, draft) }
 }

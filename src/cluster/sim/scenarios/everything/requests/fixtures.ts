@@ -1,8 +1,8 @@
-/** The objects on which a client's requests depend: its namespace, quotas, disruption budget, CRD and webhooks. */
+/** The objects on which a client's requests depend: its namespace, quotas, disruption budget, Lease, CRD and webhooks. */
 import * as api from '../../../../../kubernetes/client/resources.js'
 import { isNotFound } from '../../../../../kubernetes/client/status-error.js'
 import type { User } from '../../controllers/user.js'
-import { payloadOf, resourceOf, type Setting, type Subject, widgetVersions } from './request.js'
+import { leader, payloadOf, resourceOf, type Setting, type Subject, widgetVersions } from './request.js'
 import { budgeted } from './rules.js'
 
 export interface WebhookServer {
@@ -33,6 +33,7 @@ export class Fixtures {
   readonly #setting: Setting
   readonly #widgets: api.ResourceType
   readonly #definition: string
+  #renewals = 0
 
   constructor(user: User, setting: Setting) {
     this.#user = user
@@ -70,6 +71,16 @@ export class Fixtures {
       const filled = await client.updateStatus(api.podDisruptionBudgets, { ...budget, status })
       return !isBehind || client.update(api.podDisruptionBudgets, { ...filled, spec: { ...filled.spec, minAvailable: generation + 1 } })
     })
+  }
+
+  /** Writes the Lease, whether or not that begins another term. */
+  async acquire(acquireTime: string): Promise<void> {
+    const key = `${this.#setting.namespace}/${leader}`
+    const annotations = { renewals: String(++this.#renewals) }
+    const spec = { holderIdentity: leader, acquireTime }
+    await (this.#renewals === 1
+      ? this.#user.create(api.leases, key, { spec })
+      : this.#user.patch(api.leases, key, { metadata: { annotations }, spec }))
   }
 
   /** Does the work of the namespace controller for an empty namespace. */

@@ -50,6 +50,8 @@ export interface Request extends Preconditions {
   /** Default: JSON. 'url' moves the options into the query, and sends a binding to the resource `bindings`. */
   readonly form?: 'yaml' | 'protobuf' | 'url' | undefined
   readonly flaw?: FlawName
+  /** The holder and the start of the term of a Lease, on which the write is conditional. */
+  readonly term?: { readonly holderIdentity: string; readonly acquireTime: string }
   /** Whether an apply has a key twice. */
   readonly repeatsKey?: boolean
   readonly fieldValidation?: 'Ignore' | 'Warn' | 'Strict' | undefined
@@ -65,6 +67,10 @@ export interface Setting {
   readonly hasConversion: boolean
   readonly isDualStack: boolean
 }
+
+/** The name of a client's Lease, and of its holder. */
+export const leader = 'leader'
+export const acquireTimes = ['2025-01-01T00:00:00.000000Z', '2025-01-02T00:00:00.000000Z'] as const
 
 export const widgetVersions: readonly string[] = ['v1', 'v2', 'v3']
 /** That of a built-in resource, from which only the group tells it apart. */

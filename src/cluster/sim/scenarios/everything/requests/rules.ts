@@ -4,6 +4,7 @@
  */
 import { semanticallyEqual } from '../../../../../kubernetes/api/meta/equality.js'
 import { apiVersionOf, type KubeObject } from '../../../../../kubernetes/api/meta/object.js'
+import type { Lease } from '../../../../../kubernetes/api/types/coordination-v1.js'
 import type { Pod, PodSpec, ResourceQuota, Service, ServiceSpec } from '../../../../../kubernetes/api/types/core-v1.js'
 import type { PodDisruptionBudget } from '../../../../../kubernetes/api/types/policy-v1.js'
 import { flaws } from './flaws.js'
@@ -104,6 +105,11 @@ function budgetOf(pod: KubeObject, state: State): PodDisruptionBudget | undefine
   return app === budgeted && phase === 'Running' && !pod.metadata.deletionTimestamp && !isExempt ? budgetIn(state) : undefined
 }
 
+function hasLostTerm({ request: { term }, before }: Transition): boolean {
+  const { holderIdentity, acquireTime } = ofKind<Lease>(before, 'Lease')[0]?.spec ?? {}
+  return term !== undefined && !isSame(term, { holderIdentity, acquireTime })
+}
+
 /** Returns the codes of the reasons for which the request must be refused, and of those for which it may be. */
 function refusalsOf(transition: Transition): { must: number[]; may: number[] } {
   const { setting, request, before, old, hasRival } = transition
@@ -121,6 +127,8 @@ function refusalsOf(transition: Transition): { must: number[]; may: number[] } {
   refuse(409, uid && uid !== metadata?.uid)
   refuse(409, old && verb !== 'get' && resourceVersion && resourceVersion !== metadata?.resourceVersion)
   refuse(409, old && verb === 'create')
+  // A request that stores nothing is not fenced.
+  refuse(409, hasLostTerm(transition), changeIn(transition) ? must : may)
   refuse(415, verb === 'strategic' && subject === 'Widget')
   refuse(422, verb === 'update' && subject === 'Widget' && !resourceVersion)
   refuse(422, request.tests && request.tests !== was?.app)
