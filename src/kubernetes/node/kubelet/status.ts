@@ -62,17 +62,20 @@ export function podStatus(known: PodState, hostIp: string, now: number, previous
     state.containers.filter(({ role }) => roles.includes(role)).map((record) => unlessFinal(containerStatus(state, record)))
   const init = statuses('init', 'sidecar')
   const main = statuses('main').sort(byName)
-  const ephemeral = statuses('ephemeral').sort(byName)
+  const isObserved = ({ name }: ContainerStatus): boolean => !hasEnded || findNamed(previous.ephemeralContainerStatuses, name) !== undefined
+  const ephemeral = statuses('ephemeral').filter(isObserved).sort(byName)
   const isReady = status.conditions?.some((one) => one.type === 'Ready' && one.status === 'True')
   if (isReady) assert(phase === 'Running' && main.every(({ ready }) => ready), 'a ready pod runs, and its containers are ready')
   return {
     ...status,
-    ...resourcesOf(state),
+    ...(hasEnded ? reportedResources(previous) : resourcesOf(state)),
     ...(init.length ? { initContainerStatuses: init } : {}),
     containerStatuses: main,
     ...(ephemeral.length ? { ephemeralContainerStatuses: ephemeral } : {}),
   }
 }
+
+const reportedResources = ({ allocatedResources, resources }: PodStatus): PodStatus => (resources ? { allocatedResources, resources } : {})
 
 function resourcesOf(state: PodState): Pick<PodStatus, 'allocatedResources' | 'resources'> {
   const pod = allocatedPod(state)
