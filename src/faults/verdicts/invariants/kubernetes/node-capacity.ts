@@ -2,6 +2,9 @@
  * The pods that the scheduler binds to a node must fit. The check runs at each binding, because a node can shrink later. Pods created with
  * a nodeName bypass the scheduler and are not counted. Pods that had started before monitoring began are counted.
  *
+ * A resize can be requested after the scheduler's decision, so a pod counts with the least that it has requested since its binding. An
+ * extended resource that a DeviceClass backs is not part of the node.
+ *
  * As upstream, a binding can be stored after its scheduler has crashed, and the next scheduler may give the same room to another pod. Two
  * such pods are not counted against each other. Each must still fit beside the pods that were bound before the crash.
  */
@@ -20,13 +23,16 @@ export const nodeCapacity: Invariant = {
   begin() {
     const createdAtMs = new Map<string, number>()
     const bindings = new Map<string, Binding>()
+    const leastRequests = new Map<string, Requests>()
     return {
       observe({ type, object, previous, isInitial }, cluster) {
         const pod = ofKind('Pod', object)
         if (!pod) return undefined
         const uid = uidOf(object)
         const node = pod.spec?.nodeName
-        if (type === 'DELETED') for (const byPod of [createdAtMs, bindings]) byPod.delete(uid)
+        if (type === 'DELETED') for (const byPod of [createdAtMs, bindings, leastRequests]) byPod.delete(uid)
+        else if (pod.metadata.generation !== previous?.metadata.generation)
+          leastRequests.set(uid, lesser(podRequests(pod), leastRequests.get(uid)))
         if (type === 'ADDED' && !node) createdAtMs.set(uid, cluster.timeMs)
         if (isInitial && pod.status?.startTime) bindings.set(uid, { atMs: Number.NEGATIVE_INFINITY })
         if (!node || !previous || ofKind('Pod', previous)?.spec?.nodeName) return undefined
@@ -36,11 +42,19 @@ export const nodeCapacity: Invariant = {
           const earlier = other.spec?.nodeName === node && !isPodTerminal(other) ? bindings.get(uidOf(other)) : undefined
           return earlier !== undefined && (earlier === binding || !mayHaveCrossed(earlier, binding))
         }
-        const pods = cluster.all<Pod>('Pod').filter(isCounted)
+        const requestsOfPod = (one: Pod): Requests => leastRequests.get(uidOf(one)) ?? podRequests(one)
+        const pods = cluster.all<Pod>('Pod').filter(isCounted).map(requestsOfPod)
         return overcommitted(node, pod, pods, cluster).map((message) => ({ objects: [`Node ${node}`, describeObject(object)], message }))
       },
     }
   },
+}
+
+type Requests = ReadonlyMap<string, Quantity>
+
+function lesser(now: Requests, before = now): Requests {
+  const earlier = (resource: string): Quantity => before.get(resource) ?? Quantity.zero
+  return new Map([...now].map(([resource, amount]) => [resource, amount.cmp(earlier(resource)) < 0 ? amount : earlier(resource)]))
 }
 
 interface Binding {
@@ -63,13 +77,14 @@ function mayHaveCrossed(earlier: Binding, later: Binding): boolean {
 }
 
 /** Like the scheduler, it checks only the resources that the added pod requests. */
-function overcommitted(node: string, added: Pod, pods: readonly Pod[], cluster: ClusterState): string[] {
+function overcommitted(node: string, added: Pod, pods: readonly Requests[], cluster: ClusterState): string[] {
   const allocatable = cluster.get<Node>('Node', undefined, node)?.status?.allocatable
   if (!allocatable) return []
   const sums = new Map<string, Quantity>([['pods', Quantity.of(pods.length)]])
-  for (const pod of pods)
-    for (const [resource, amount] of podRequests(pod)) sums.set(resource, (sums.get(resource) ?? Quantity.zero).add(amount))
+  for (const requests of pods)
+    for (const [resource, amount] of requests) sums.set(resource, (sums.get(resource) ?? Quantity.zero).add(amount))
   const requested = podRequests(added).set('pods', Quantity.of(1))
+  for (const { resourceName } of added.status?.extendedResourceClaimStatus?.requestMappings ?? []) requested.delete(resourceName)
   return [...sums].flatMap(([resource, sum]) => {
     if (!requested.get(resource)?.cmp(Quantity.zero)) return []
     const room = Quantity.tryParse(allocatable[resource]) ?? Quantity.zero
