@@ -55,6 +55,7 @@ export function planDaemonSet(observed: Observed): Plan {
   const isUpdating = create.length + remove.length === 0 && observed.set.spec?.updateStrategy?.type !== 'OnDelete'
   const changes = isUpdating ? rollingUpdate(observed, byNode) : { create, remove }
   assertChanges(observed, byNode, changes)
+  if (isUpdating) assertRollout(observed, byNode, changes)
   return { ...changes, ended, ...again }
 }
 
@@ -78,6 +79,20 @@ function assertChanges({ set, nodes, hash }: Observed, byNode: ByNode, { create,
     else if (only && removed.has(only) && !isPodTerminal(only))
       assert(!isUpToDate(set, only, hash) && set.spec?.updateStrategy?.type !== 'OnDelete', "only a rolling update takes a node's last pod")
   }
+}
+
+function assertRollout({ set, nodes, now }: Observed, byNode: ByNode, { create, remove }: Changes): void {
+  if (create.length + remove.length === 0) return
+  const removed = new Set(remove)
+  const wanted = nodes.filter((node) => nodeShouldRunPod(set, node).start).map(({ metadata }) => metadata.name)
+  const availableOn = (node: string): Pod[] =>
+    (byNode.get(node) ?? []).filter((pod) => !pod.metadata.deletionTimestamp && isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, now))
+  const unserved = wanted.filter((node) => availableOn(node).every((pod) => removed.has(pod)))
+  const surge = surgeOf(set, wanted.length)
+  const maxUnavailable = Math.max(1, scaledValue(set.spec?.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1, wanted.length, true))
+  const takesLastPod = unserved.some((node) => availableOn(node).length > 0)
+  assert(!takesLastPod || (surge === 0 && unserved.length <= maxUnavailable), 'a rollout stays within maxUnavailable')
+  assert(create.filter((node) => availableOn(node).length > 0).length <= surge, 'a rollout stays within maxSurge')
 }
 
 /** Groups pods by node, leaving out terminal pods that are already being deleted. */
