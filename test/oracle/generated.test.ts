@@ -9,13 +9,16 @@ import { setTimeout } from 'node:timers/promises'
 import t from 'tap'
 import { createSystemClock } from '../../src/base/platform/system-clock.js'
 import { drawWorkload } from '../../src/cluster/sim/scenarios/everything/generated/draw.js'
-import { prefix } from '../../src/cluster/sim/scenarios/everything/generated/objects.js'
+import { prefix } from '../../src/cluster/sim/scenarios/everything/generated/names.js'
 import { describeRequest, play, type Request, send } from '../../src/cluster/sim/scenarios/everything/generated/request.js'
 import { isGenerated } from '../../src/cluster/sim/scenarios/everything/generated/run.js'
 import { kindsOf, type ThemeName, themeNames, themes } from '../../src/cluster/sim/scenarios/everything/generated/themes.js'
 import { clientOf } from '../../src/faults/fault-target.js'
-import { ClusterState } from '../../src/faults/verdicts/invariants/cluster-state.js'
 import { unmetRules } from '../../src/faults/verdicts/invariants/kubernetes/desired-state/check.js'
+import { History } from '../../src/faults/verdicts/invariants/kubernetes/desired-state/history.js'
+import { wrongWrites } from '../../src/faults/verdicts/invariants/kubernetes/desired-state/writes.js'
+import { inOrder } from '../../src/faults/verdicts/invariants/monitor.js'
+import type { ObjectEvent } from '../../src/faults/verdicts/invariants/observed.js'
 import type { Client } from '../../src/kubernetes/client/client.js'
 import { namespaces, podDisruptionBudgets, pods } from '../../src/kubernetes/client/resources.js'
 import { ignoreNotFound } from '../../src/kubernetes/client/status-error.js'
@@ -29,12 +32,23 @@ const patienceMs = 70_000
 const rounds = Number(process.env['ROUNDS'] ?? 1)
 t.setTimeout(timeout)
 
-/** Applies the changes of all kinds that the workloads draw. */
-async function follow(client: Client, cluster: ClusterState, signal: AbortSignal): Promise<void> {
+const historyWithoutKubelets = (): History => Object.assign(new History(), { hasKubelets: false, recoveredMs: 0 })
+
+/** The watches of different kinds overtake each other, so the writes are checked afterwards, in the store's order. */
+function wrongWritesOf(events: readonly ObjectEvent[]): string[] {
+  // The stand-in kubelet reports exits long ago, and a loaded machine delays the watches, so the rules that compare times are left out.
+  const cluster = Object.assign(historyWithoutKubelets(), { hasTrueClocks: false })
+  return inOrder(events)
+    .flatMap((event: Loose) => wrongWrites({ ...event, previous: cluster.apply(event) }, cluster))
+    .map(({ objects, message }) => `${objects}: ${message}`)
+}
+
+/** Reports the changes of all kinds that the workloads draw. */
+async function follow(client: Client, observe: (event: ObjectEvent) => void, signal: AbortSignal): Promise<void> {
   const followKind = async (resource): Promise<void> => {
     // Without a version, upstream waits for its cache to reach the store's, which an older etcd does not announce for an idle kind.
     const events = await client.watch(resource, { signal, resourceVersion: '0' })
-    for await (const { type, object } of events) cluster.apply({ type, object, timeMs: 0 })
+    for await (const { type, object } of events) observe({ type, object, timeMs: performance.now() })
   }
   await Promise.all([...new Set(kindsOf(themeNames))].map(followKind))
 }
@@ -51,7 +65,7 @@ function nextStatus({ metadata, spec, status }: Loose): object | undefined {
   const [{ name, image, command, readinessProbe }] = spec.containers
   const exitCode = metadata.deletionTimestamp || spec.activeDeadlineSeconds ? 143 : Number(/exit (\d)/.exec(command.at(-1))?.[1] ?? -1)
   const isTrue = (type: string): boolean => status.conditions?.some((one) => one.type === type && one.status === 'True') ?? false
-  const areContainersReady = exitCode < 0 && readinessProbe?.exec.command[0] !== 'false'
+  const areContainersReady = exitCode < 0 && readinessProbe?.exec?.command[0] !== 'false'
   const isReady = areContainersReady && (spec.readinessGates ?? []).every(({ conditionType }) => isTrue(conditionType))
   const phase = exitCode < 0 ? 'Running' : exitCode === 0 ? 'Succeeded' : 'Failed'
   if (phase === status.phase && isReady === isTrue('Ready') && status.observedGeneration === metadata.generation) return undefined
@@ -83,11 +97,16 @@ t.test('upstream meets the rules of the desired state', { skip: noOracle, timeou
   const plane = new Plane(upstream, opens[0])
   const clock = createSystemClock()
   const client = clientOf({ clock, transport: servers.upstreamTransport() })
-  const cluster = new ClusterState()
+  const cluster = historyWithoutKubelets()
+  const events: ObjectEvent[] = []
+  const observe = (event: ObjectEvent): void => {
+    events.push(event)
+    cluster.apply(event)
+  }
   await plane.start()
   for (const name of ['node-1', 'node-2'])
     await addNode(plane, { name, labels: { [zoneLabel]: name }, capacity: { cpu: '8', memory: '32Gi', pods: '1000' } })
-  follow(client, cluster, ended.signal).catch((error) => ended.signal.aborted || t.error(error))
+  follow(client, observe, ended.signal).catch((error) => ended.signal.aborted || t.error(error))
   const kubelets = (async () => {
     for (; !ended.signal.aborted; await setTimeout(100))
       await Promise.allSettled(cluster.all<Loose>('Pod').flatMap((pod) => (pod.spec.nodeName ? actAsKubelet(client, pod) : [])))
@@ -122,6 +141,7 @@ t.test('upstream meets the rules of the desired state', { skip: noOracle, timeou
     const chosen = themeNames.filter((theme) => themes[theme].isDisruptive === isDisruptive)
     await Promise.all(chosen.flatMap((theme) => seeds.map((seed) => playTheme(theme, seed))))
   }
+  t.strictSame(wrongWritesOf(events), [], 'no write breaks a rule')
   ended.abort()
   plane.stop()
   await kubelets

@@ -47,6 +47,8 @@ export interface SimulatedPorts {
   bind(spec: StartSpec): ActorBinding
   /** Returns a store replica's disk, for fault injection. */
   disk(name: string): SimDisk
+  /** Returns a node's sandboxes, containers and logs, if its kubelet has ever run. */
+  machineOf(node: string): SimulatedMachine | undefined
   /** Ends a stopped node's containers. */
   endContainers(node: string): void
   /** Exposes the Raft state of the store replicas. */
@@ -144,6 +146,7 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
   }
   return {
     disk,
+    machineOf: (node) => machines.get(node)?.machine,
     endContainers: (node) => powerOffMachine(machine(node).machine, timeline.clock.now()),
     raft,
     causes,

@@ -87,6 +87,8 @@ export interface ScenarioContext extends OwnScenarioContext {
   violated(violation: Violation, actor?: string): void
   /** Records in the trace a fault that the scenario causes by its own means. */
   recordFault(actor: string, detail: string): void
+  /** @internal Returns a node's sandboxes, containers and logs. */
+  readonly machineOf: SimulatedPorts['machineOf']
   /** Observes the replicas' Raft state and proposes membership changes. */
   readonly raft: Pick<RaftInspector, 'onView' | 'change'>
   /** The replicas' disks and commits. */
@@ -182,6 +184,7 @@ export async function createScenarioContext(
       mark('violation', hindsight ? hindsightColumn : actor, describeViolation(violation), hindsight ? timeMs : now)
     },
     recordFault: (actor, detail) => mark('fault', actor, detail),
+    machineOf: ports.machineOf,
     raft: ports.raft,
     store: { ...ports.raft, disk: ports.disk },
     powerCut(names) {

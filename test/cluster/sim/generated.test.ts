@@ -9,7 +9,7 @@ import { template, User } from '../../../src/cluster/sim/scenarios/controllers/u
 import { CommitLog } from '../../../src/cluster/sim/scenarios/everything/commit-log.js'
 import { drawWorkload } from '../../../src/cluster/sim/scenarios/everything/generated/draw.js'
 import { schemaOf } from '../../../src/cluster/sim/scenarios/everything/generated/edits.js'
-import { podSpecEdits } from '../../../src/cluster/sim/scenarios/everything/generated/objects.js'
+import { features } from '../../../src/cluster/sim/scenarios/everything/generated/pod-specs.js'
 import { describeRequest } from '../../../src/cluster/sim/scenarios/everything/generated/request.js'
 import { DesiredState, invariantsBesideGenerated } from '../../../src/cluster/sim/scenarios/everything/generated/run.js'
 import { kindsOf, themeNames } from '../../../src/cluster/sim/scenarios/everything/generated/themes.js'
@@ -112,6 +112,16 @@ t.test('a restarted kubelet leaves the status of an ended pod as it is', async (
     const { sim } = user
     const statuses = async () => (await sim.client.list(api.pods, { namespace: 'default' })).items.map(({ status }) => status)
     const blocked = { containers: [{ name: 'main', image: 'busybox:1', envFrom: [{ configMapRef: { name: 'missing' } }] }] }
+    const requesting = (memory: string) => ({ name: 'main', resources: { requests: { memory } } })
+    const ending = { restartPolicy: 'Never', containers: [{ ...requesting('1Gi'), image: 'busybox:1', command: ['true'] }] }
+    await user.create(api.pods, 'ended', { spec: template('ended', ending).spec })
+    await user.expect(api.pods, 'ended', 'has ended', ({ status }) => status?.phase === 'Succeeded')
+    const lateChanges = {
+      resize: { containers: [requesting('2Gi')] },
+      ephemeralcontainers: { ephemeralContainers: [{ name: 'late', image: 'busybox:1' }] },
+    }
+    for (const [subresource, spec] of Object.entries(lateChanges))
+      await sim.client.patch(api.pods, 'ended', 'strategic', { spec }, { namespace: 'default', subresource })
     for (const [name, more] of Object.entries({ ran: {}, blocked })) {
       await user.create(api.pods, name, { spec: template(name, more).spec }, { finalizers: ['example.com/hold'] })
       await user.expect(
@@ -234,8 +244,8 @@ t.test('a generated object may be written more often than another, but not witho
 t.test('no workload has a sidecar that exits, whichever edits are merged', async (t) => {
   const schema = schemaOf(api.pods)
   const random = createRandom('sidecars')
-  const edits = podSpecEdits.flatMap((edit) => seeds.map(() => ({ spec: edit(random) }))).filter(({ spec }) => spec.initContainers)
-  const merged = edits.flatMap((first) => edits.map((second) => applyStrategicMerge(first, second, schema).spec.initContainers[0]))
+  const edits = features.flatMap((edit) => seeds.map(() => ({ spec: edit(random) }))).filter(({ spec }) => spec.initContainers)
+  const merged = edits.flatMap((first) => edits.map((second) => applyStrategicMerge(first, second, schema).spec.initContainers)).flat()
   const sidecars = merged.filter(({ restartPolicy }) => restartPolicy === 'Always')
   t.same(new Set(sidecars.map(({ command }) => command.join(' '))), new Set(['sleep infinity']))
 })
@@ -356,7 +366,7 @@ t.test('the desired state waits for the back-off of a refused create, but not fo
       // Each failure doubles the back-off.
       for (let i = 0; (await sim.settled()).timers.every(({ what, inMs }) => what !== 'retrying gen-a/a' || inMs < 130_000); i++)
         await user.patch(api.replicaSets, 'gen-a/a', { metadata: { annotations: { touched: String(i) } } })
-      const desired = new DesiredState({ sim, log }, 0)
+      const desired = new DesiredState({ sim, log }, { durationMs: 0, steps: [] })
       if (hasRecovered) await desired.untilMet()
       await change(user, log)
       await desired.untilMet()

@@ -1,13 +1,13 @@
 /** Each rule of the desired state reports an object that is wrong, and accepts the same object if something blocks it. */
 import t from 'tap'
-import { ClusterState } from '../../../../src/faults/verdicts/invariants/cluster-state.js'
 import { wrongBindings } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/bindings.js'
 import { unmetRules } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/check.js'
+import { History } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/history.js'
 import { set } from './cases.js'
 import { checkScript, type Fields, ownedBy, ready, requesting, running, Script, terminating } from './script.js'
 
 function unmetOf(script: Script, kind: string): string {
-  const cluster = new ClusterState()
+  const cluster = new History()
   for (const event of script.events) cluster.apply(event)
   const objects = cluster.everything().filter((object) => object.kind === kind)
   return unmetRules(objects, cluster)
@@ -38,7 +38,14 @@ const ofIndex = { ...ownedBy('Job', 'a'), annotations: { 'batch.kubernetes.io/jo
 const tracked = (s: Script, more: Fields = {}) =>
   s.pod('p', { ...ofIndex, finalizers: ['batch.kubernetes.io/job-tracking'], status: { phase: 'Failed' }, ...more })
 
-const crashing = { spec: { nodeName: 'n', restartPolicy: 'OnFailure', containers: [{ command: ['sh', '-c', 'exit 1'] }] } }
+const crashing = {
+  spec: { nodeName: 'n', restartPolicy: 'OnFailure', containers: [{ name: 'c', command: ['sh', '-c', 'exit 1'] }] },
+  status: {
+    observedGeneration: 1,
+    podIP: '10.0.0.1',
+    containerStatuses: [{ name: 'c', state: { waiting: { reason: 'CrashLoopBackOff' } } }],
+  },
+}
 
 const memberWith = (s: Script, claimName: string) =>
   s.pod('a-0', {
@@ -55,7 +62,7 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
   'a ReplicaSet lacks a pod': [
     'ReplicaSet',
     (s) => {
-      const status = { observedGeneration: 1, conditions: [{ type: 'ReplicaFailure', status: 'True' }] }
+      const status = { observedGeneration: 1, conditions: [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate' }] }
       s.put('apps/v1', 'ReplicaSet', own, { spec: { replicas: 1, ...selecting }, status })
     },
     /^the number of active pods is 0, but should be 1$/,
@@ -72,7 +79,10 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
     'Deployment',
     (s) => s.put('apps/v1', 'Deployment', own, { spec: { replicas: 1, ...selecting }, status: { observedGeneration: 1 } }),
     /the size of its ReplicaSets is 0, but should be 1/,
-    (s) => s.put('apps/v1', 'Deployment', own, { spec: { replicas: 1, paused: true, ...selecting }, status: { observedGeneration: 2 } }),
+    (s) => {
+      const status = { observedGeneration: 2, conditions: [{ type: 'Progressing', reason: 'DeploymentPaused' }] }
+      s.put('apps/v1', 'Deployment', own, { spec: { replicas: 1, paused: true, ...selecting }, status })
+    },
   ],
   'a StatefulSet lacks an ordinal': [
     'StatefulSet',
@@ -84,7 +94,7 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
     'StatefulSet',
     (s) => {
       const spec = { replicas: 2, ...selecting, volumeClaimTemplates: [{ metadata: { name: 'v' } }] }
-      const status = { observedGeneration: 1, replicas: 1, readyReplicas: 1, availableReplicas: 1, updatedReplicas: 1 }
+      const status = { observedGeneration: 1, replicas: 1, readyReplicas: 1, availableReplicas: 1, updatedReplicas: 1, currentReplicas: 1 }
       memberWith(s.put('apps/v1', 'StatefulSet', own, { spec, status }), 'v-a-0')
     },
     /should be \[a-0, a-1\]/,
@@ -104,7 +114,7 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
   ],
   'a Job is idle': [
     'Job',
-    (s) => s.put('batch/v1', 'Job', own, { spec: { suspend: false, ...selecting } }),
+    (s) => s.put('batch/v1', 'Job', own, { spec: { suspend: false, ...selecting }, status: { startTime: 'now' } }),
     /the number of active pods is 0, but should be 1/,
     fullQuota,
   ],
@@ -149,7 +159,7 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
       node(s)
         .put('batch/v1', 'Job', own, {})
         .pod('p', { ...crashing, ...ownedBy('Job', 'a') }),
-    /has not ended, although its command does/,
+    /is in a crash loop, but its Job goes on/,
     (s) => s.pod('p', crashing),
   ],
   'a nominated pod is not bound': [
@@ -242,7 +252,7 @@ t.test('a volume of another mode is bound wrongly, unless it and its claim were 
   const afterBinding = (claimRef: Fields | undefined, claimSpec: Fields, annotations = {}): string => {
     const script = new Script().put('v1', 'PersistentVolumeClaim', { ...own, annotations }, { spec: { volumeMode: 'Block', ...claimSpec } })
     for (const one of [claimRef, own]) volume(script, { volumeMode: 'Filesystem', claimRef: one })
-    const cluster = new ClusterState()
+    const cluster = new History()
     const findings = script.events.flatMap((event) => wrongBindings({ ...event, previous: cluster.apply(event) }, cluster))
     return findings.map(({ message }) => message).join()
   }
@@ -253,4 +263,22 @@ t.test('a volume of another mode is bound wrongly, unless it and its claim were 
   t.equal(afterBinding({ name: 'a' }, {}), wrong)
   t.equal(afterBinding({ name: 'a' }, named), '')
   t.equal(afterBinding(undefined, named, { 'pv.kubernetes.io/bind-completed': 'yes' }), '')
+})
+
+t.test('a pod counts against its node with the least that it has requested, and without the resources of devices', async (t) => {
+  const afterBinding = (before: string, after: string, requests: Fields, status: Fields = {}): string => {
+    const script = node(new Script()).pod('a', { spec: requesting(before) })
+    for (const cpu of [before, after]) script.pod('a', { spec: { ...requesting(cpu), nodeName: 'n' } })
+    const spec = { containers: [{ name: 'c', resources: { requests } }] }
+    script.put('v1', 'Node', { name: 'n' }, { status: { allocatable: { cpu: '2', pods: '9' } } })
+    return checkScript(script.pod('b', { spec }).pod('b', { spec: { ...spec, nodeName: 'n' }, status }))
+      .filter((violation) => violation.includes('default/b'))
+      .join()
+  }
+  t.equal(afterBinding('1', '2', { cpu: '1' }), '')
+  t.equal(afterBinding('2', '1', { cpu: '1' }), '')
+  t.match(afterBinding('1', '2', { cpu: '2' }), /3 of cpu requested/)
+  const extendedResourceClaimStatus = { requestMappings: [{ resourceName: 'example.com/gpu' }] }
+  t.equal(afterBinding('1', '1', { 'example.com/gpu': '1' }, { extendedResourceClaimStatus }), '')
+  t.match(afterBinding('1', '1', { 'example.com/fpga': '1' }, { extendedResourceClaimStatus }), /fpga requested/)
 })

@@ -71,6 +71,6 @@ export async function runWorkloads(run: Run, plan: Plan): Promise<void> {
     ? shape.slice.tasks
     : [changeDeployment, ...taskGroups.flatMap(({ tasks, share }) => tasks.filter(() => random.chance(share)))]
   const drawn = shape.slice ? shape.slice.themes : random.shuffle(themeNames.filter((name) => !themes[name].isDisruptive)).slice(0, 2)
-  const generated = drawn.length > 0 ? runGenerated(run, user, drawn, durationMs) : undefined
+  const generated = drawn.length > 0 ? runGenerated(run, user, drawn, plan) : undefined
   await Promise.all([generated, ...tasks.map((task) => soon().then(() => task(user)))])
 }

@@ -2,10 +2,11 @@
 import { createRandom, type Random } from '../../../../../base/random.js'
 import { semanticallyEqual } from '../../../../../kubernetes/api/meta/equality.js'
 import { applyStrategicMerge } from '../../../../../kubernetes/api/patch/strategic-merge.js'
-import { pods, type ResourceType } from '../../../../../kubernetes/client/resources.js'
+import { nodes, pods, type ResourceType } from '../../../../../kubernetes/client/resources.js'
 import { valueAt } from '../../../../../kubernetes/why/links/sites.js'
 import { type Edits, editsOf, schemaOf } from './edits.js'
-import { anyLabels, anyNamespace, bases, type Edit, namesOf, statusEdits } from './objects.js'
+import { anyLabels, anyNamespace, type Edit, namesOf } from './names.js'
+import { bases, subresourceEdits } from './objects.js'
 import type { Action, Request, Target, Timing } from './request.js'
 import { kindsOf, type ThemeName } from './themes.js'
 
@@ -29,10 +30,16 @@ class Drawing {
     this.#edits = new Map([...new Set(kinds)].map((kind) => [kind, editsOf(kind, kinds)]))
   }
 
-  /** Adds a create of each kind. Those without a namespace come first, because other objects name them. */
+  /** Adds a create of each kind, and labels the nodes. Those without a namespace come first, because other objects name them. */
   populate(): void {
     const kinds = this.#random.shuffle(this.#kinds).sort((a, b) => Number(a.namespaced) - Number(b.namespaced))
-    for (const resource of kinds) if (bases[resource.kind]) this.#create(resource, { after: 'responses', delayMs: 0 })
+    const timing: Timing = { after: 'responses', delayMs: 0 }
+    for (const resource of kinds) {
+      const isNamedByPods = /Class$|Slice$|Template$/.test(resource.kind) && kinds.includes(pods)
+      if (bases[resource.kind]) for (let count = isNamedByPods ? 2 : 1; count > 0; count--) this.#create(resource, timing)
+    }
+    for (const name of kinds.includes(nodes) ? namesOf(nodes) : [])
+      this.#add({ resource: nodes, name }, { verb: 'patch', body: { metadata: { labels: anyLabels(this.#random) } } }, timing)
   }
 
   /** Adds one request, or a few similar ones at almost the same time. */
@@ -40,8 +47,9 @@ class Drawing {
     const random = this.#random
     const resource = random.pick(this.#kinds)
     const timing: Timing = { after: random.chance(0.25) ? 'rest' : 'responses', delayMs: random.pick([0, 0, 5, 30, 200]) }
-    if (bases[resource.kind] && random.chance(this.#createdOf(resource).length < 2 ? 0.6 : 0.2)) {
+    if (bases[resource.kind] && random.chance(this.#createdOf(resource).length < (resource === pods ? 5 : 2) ? 0.6 : 0.2)) {
       this.#create(resource, timing)
+      while (resource === pods && random.chance(0.4)) this.#create(pods, this.#atOnce())
       return
     }
     const move = this.#anyMove(resource)
@@ -50,7 +58,7 @@ class Drawing {
     const siblings = this.#createdOf(resource).filter(({ namespace, name }) => namespace === target.namespace && name !== target.name)
     this.#add(target, action, timing)
     if (action.verb === 'delete' && typeof target.name === 'string' && bases[resource.kind] && random.chance(0.5))
-      this.#add(target, this.#creation(resource), { after: 'responses', delayMs: random.pick([0, 0, 30]) })
+      this.#add(target, this.#creation(target), { after: 'responses', delayMs: random.pick([0, 0, 30]) })
     else if (action.verb === 'patch' && siblings.length > 0 && random.chance(0.5))
       this.#handOver(target, random.pick(siblings), action, move)
     else while (random.chance(0.25)) this.#add(this.#anyTarget(resource), move(), this.#atOnce())
@@ -106,30 +114,40 @@ class Drawing {
   #create(resource: ResourceType, timing: Timing): void {
     const targets = this.#random.shuffle(namesOf(resource)).map((name) => this.#at(resource, name))
     const unused = targets.find((target) => !this.#created.some((other) => isSameTarget(other, target)))
-    this.#add(unused ?? this.#random.pick(targets), this.#creation(resource), timing)
+    const target = unused ?? this.#random.pick(targets)
+    this.#add(target, this.#creation(target), timing)
+    if (resource.kind === 'CronJob') this.#add(target, this.#subresourceMove(resource)(), { after: 'responses', delayMs: 0 })
+    else if (resource === pods && timing.after === 'rest') this.#add(target, this.#anyMove(pods)(), timing)
   }
 
-  #anyEdit(resource: ResourceType, which: keyof Edits): Edit {
+  #anyEdit(resource: ResourceType, which: 'ofNew' | 'ofExisting'): Edit {
     return this.#random.pick(this.#random.pick(this.#edits.get(resource)?.[which] ?? []))
   }
 
-  #creation(resource: ResourceType): Action {
+  #creation({ resource, name }: Target): Action {
     const random = this.#random
-    let body: unknown = { metadata: { labels: anyLabels(random) }, ...bases[resource.kind]?.(random) }
-    for (let edits = random.below(5); edits > 0; edits--)
-      body = applyStrategicMerge(body, this.#anyEdit(resource, 'ofNew')(random), schemaOf(resource))
+    let body: unknown = { metadata: { labels: anyLabels(random) }, ...bases[resource.kind]?.(random, String(name)) }
+    const typical = this.#edits.get(resource)?.typical ?? []
+    const edits = [
+      ...typical.filter(([probability, some]) => some.length > 0 && random.chance(probability)).map(([, some]) => random.pick(some)),
+      ...Array.from({ length: random.below(typical.length > 1 ? 3 : 5) }, () => this.#anyEdit(resource, 'ofNew')),
+    ]
+    for (const edit of edits) body = applyStrategicMerge(body, edit(random), schemaOf(resource))
     return { verb: 'create', body: body as object }
+  }
+
+  #subresourceMove({ kind }: ResourceType): Move {
+    const [subresource, edit] = this.#random.pick(subresourceEdits[kind] ?? [])
+    return () => ({ verb: 'patch', subresource, body: edit(this.#random) })
   }
 
   #anyMove(resource: ResourceType): Move {
     const random = this.#random
     const { kind } = resource
-    const statusEdit = statusEdits[kind]
     if (kind !== 'Node' && random.chance(0.2))
       return () => ({ verb: 'delete', body: { propagationPolicy: random.pick(['Background', 'Background', 'Foreground', 'Orphan']) } })
     if (kind === 'Pod' && random.chance(0.15)) return () => ({ verb: 'evict' })
-    if (statusEdit && random.chance(kind === 'Pod' ? 0.15 : 0.5))
-      return () => ({ verb: 'patch', subresource: 'status', body: statusEdit(random) })
+    if (subresourceEdits[kind] && random.chance(0.35)) return this.#subresourceMove(resource)
     if (resource.namespaced && random.chance(0.06)) {
       const owners = this.#kinds.filter(({ namespaced }) => namespaced)
       return () => ({ verb: 'own', owner: this.#anyTarget(random.pick(owners)), body: { blockOwnerDeletion: random.chance(0.5) } })
@@ -145,6 +163,6 @@ export function drawWorkload(seed: string, themes: readonly ThemeName[]): Reques
   const random = createRandom(`everything/generated/${seed}`)
   const drawing = new Drawing(random, kindsOf(themes))
   drawing.populate()
-  for (let steps = random.between(15, 40); steps > 0; steps--) drawing.step()
+  for (let steps = random.between(18, 40); steps > 0; steps--) drawing.step()
   return drawing.requests
 }

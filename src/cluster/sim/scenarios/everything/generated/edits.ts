@@ -1,4 +1,4 @@
-/** Derives the edits of a kind from its schema and from the table of links, and adds those of objects.ts. */
+/** Derives the edits of a kind from its schema and from the table of links, and adds those of objects.ts and pod-specs.ts. */
 import { defined } from '../../../../../base/assert.js'
 import type { Random } from '../../../../../base/random.js'
 import { enumValuesOf } from '../../../../../kubernetes/api/openapi/enumerations.js'
@@ -8,9 +8,9 @@ import type { ResourceType } from '../../../../../kubernetes/client/resources.js
 import type { FieldPath, Link } from '../../../../../kubernetes/why/links/link.js'
 import { keyOfType, templatePaths } from '../../../../../kubernetes/why/links/sites.js'
 import { links } from '../../../../../kubernetes/why/links/table/catalog.js'
+import { anyLabels, anyNamespace, anySelector, type Edit, namesOf, partName, topologyKeys } from './names.js'
 import * as objects from './objects.js'
-import { anyLabels, anySelector, type Edit, partName } from './objects.js'
-import { priorityClasses } from './themes.js'
+import * as specs from './pod-specs.js'
 
 let registry: Registry | undefined
 
@@ -20,7 +20,7 @@ export function schemaOf(resource: ResourceType): ObjectSchema {
 }
 
 /**
- * The fields that are not drawn from the schemas. A restart policy could make a container restart for ever. A global default would change
+ * The fields that are not drawn from the schemas. A restart policy could make a controller's pod restart for ever. A global default would change
  * the priority of pods outside the workload. The others have no effect on a controller, or are valid only together with other fields.
  */
 const undrawn = new Set([
@@ -31,6 +31,10 @@ const undrawn = new Set([
   'securityContext',
   'manualSelector',
   'healthCheckNodePort',
+  'fc',
+  'storageos',
+  'allNodes',
+  'perDeviceNodeSelection',
 ])
 
 const nested = (path: FieldPath, value: unknown): object => path.reduceRight((inner, step) => ({ [step]: inner }), value) as object
@@ -74,11 +78,11 @@ function linkValue(random: Random, type: TypeSchema, steps: readonly string[], n
   const next = random.pick(step.replace(/[{}[\]]/g, '').split(','))
   const fields = [...schema.fields.values()].flatMap(({ name, type: inner, required }) => {
     if (name === next) return [[name, linkValue(random, inner, rest, names)]]
-    if (name === 'namespace') return [[name, objects.anyNamespace(random)]]
+    if (name === 'namespace') return [[name, anyNamespace(random)]]
     // The object that the path starts in has its required fields already.
     if ((!required && name !== 'labelSelector') || schema.name.endsWith('Spec')) return []
     const values = valuesOf(inner, schema)?.filter(Boolean)
-    return [[name, values ? random.pick(values) : linkValue(random, inner, [], name === 'topologyKey' ? objects.topologyKeys : [partName])]]
+    return [[name, values ? random.pick(values) : linkValue(random, inner, [], name === 'topologyKey' ? topologyKeys : [partName])]]
   })
   return Object.fromEntries(fields)
 }
@@ -91,14 +95,16 @@ function linkEdits(schema: ObjectSchema, some: readonly Link[], kinds: readonly 
     const target = kinds.find(({ kind }) => kind === to.kind)
     if (!target || /\*|^metadata|[tT]emplate|serviceAccount$|topologyKey/.test(path)) return []
     const steps = path.replace(/^\{\w*[cC]ontainers[\w,]*\}/, 'containers').split('.')
-    const mount = path.startsWith('volumes') && objects.mounted
-    return [
-      (random) => ({ ...mount, ...(linkValue(random, { type: 'object', object: schema }, steps, objects.namesOf(target)) as object) }),
-    ]
+    const mount = path.startsWith('volumes') && specs.mounted
+    return [(random) => ({ ...mount, ...(linkValue(random, { type: 'object', object: schema }, steps, namesOf(target)) as object) })]
   })
 }
 
+type Likely = readonly [probability: number, edits: readonly Edit[]]
+
 export interface Edits {
+  /** A new object gets one edit of each of these groups with its probability, so that it uses what the other kinds offer. */
+  readonly typical: readonly Likely[]
   /** The edits that suit a new object, in groups that are equally likely. */
   readonly ofNew: readonly (readonly Edit[])[]
   /** The same for an object that exists. */
@@ -109,26 +115,56 @@ export interface Edits {
 export function editsOf(resource: ResourceType, kinds: readonly ResourceType[]): Edits {
   const { kind } = resource
   const own = objects.kindEdits[kind] ?? []
-  if (kind === 'Node') return { ofNew: [], ofExisting: [own] }
+  if (kind === 'Node') return { typical: [], ofNew: [], ofExisting: [own] }
   const schema = schemaOf(resource)
   const hasClaims = kinds.some((other) => other.kind === 'PersistentVolumeClaim')
   const ownLinks = links.filter(({ from }) => Array.isArray(from) && from.includes(keyOfType(resource)))
   const metadata = objects.metadataEdits.map(at('metadata'))
   const ofSpec = [own, scalarEdits(schema), linkEdits(schema, ownLinks, kinds)]
   const ofPods = podEditsOf(resource, kinds, hasClaims)
-  const claimTemplates = kind === 'StatefulSet' && hasClaims ? [[objects.claimTemplate], [objects.claimTemplate]] : []
   const filled = (groups: readonly (readonly Edit[])[]): (readonly Edit[])[] => groups.filter(({ length }) => length > 0)
   // Most of the spec of a pod or a claim is immutable.
   const isFixed = kind === 'Pod' || kind === 'PersistentVolumeClaim'
   const mutable = isFixed ? [metadata, own, ofPods[0]?.slice(0, 1) ?? []] : [own, ...ofSpec, ...ofPods]
-  return { ofNew: filled([metadata.slice(0, 4), own, ...ofSpec, ...ofPods, ...claimTemplates]), ofExisting: filled([metadata, ...mutable]) }
+  return {
+    typical: typicalOf(resource, kinds),
+    ofNew: filled([metadata.slice(0, 4), own, ...ofSpec, ...ofPods]),
+    ofExisting: filled([metadata, ...mutable]),
+  }
+}
+
+function typicalOf(resource: ResourceType, kinds: readonly ResourceType[]): Likely[] {
+  const { kind } = resource
+  const template = templatePaths.get(keyOfType(resource))
+  const has = (name: string): number => Number(kinds.some((other) => other.kind === name))
+  const forPods = objects.forPods[kind]
+  if (!template) return forPods ? [[0.5 * has('Pod'), [forPods]]] : []
+  const isBare = Number(kind === 'Pod')
+  const ofPodSpec: Likely[] = [
+    [0.5, specs.features],
+    [0.7 * isBare, specs.features],
+    [0.3 * isBare, [specs.secondContainer]],
+    [0.5 * isBare, [specs.resizable]],
+    [0.6 * has('PriorityClass'), [specs.contendForNode]],
+    [0.8 * has('Node'), specs.placements],
+    [0.3 * has('Node'), specs.placements],
+    [0.7 * isBare * has('PersistentVolumeClaim'), [objects.claimVolume, objects.claimVolume, objects.ephemeralVolume]],
+    [0.9 * has('DeviceClass'), specs.deviceUses],
+  ]
+  return [
+    ...ofPodSpec.map(([probability, edits]): Likely => [probability, edits.map(at(...template, 'spec'))]),
+    [0.8 * Number(kind === 'StatefulSet') * has('PersistentVolumeClaim'), [objects.claimTemplate]],
+    [0.6 * (1 - isBare), objects.kindEdits[kind] ?? []],
+  ]
 }
 
 function podEditsOf(resource: ResourceType, kinds: readonly ResourceType[], hasClaims: boolean): Edit[][] {
   const template = templatePaths.get(keyOfType(resource))
   if (!template) return []
   const podSpec = defined(registry?.schemas.find('io.k8s.api.core.v1.PodSpec'), 'the schema of a pod spec is built in')
-  const podLinks = links.filter(({ from, path }) => from === 'pods' && (path !== 'nodeName' || resource.kind === 'Pod'))
+  const podLinks = links.filter(
+    ({ from, path }) => from === 'pods' && !path.startsWith('resourceClaims') && (path !== 'nodeName' || resource.kind === 'Pod'),
+  )
   const linked = linkEdits(podSpec, podLinks, kinds)
   const ofClaims = hasClaims
     ? [
@@ -140,6 +176,5 @@ function podEditsOf(resource: ResourceType, kinds: readonly ResourceType[], hasC
         ),
       ]
     : []
-  const contending = kinds.includes(priorityClasses) ? [objects.contendForNode] : []
-  return [objects.podSpecEdits, linked, ofClaims, contending, contending].map((edits) => edits.map(at(...template, 'spec')))
+  return [specs.podSpecEdits, linked, ofClaims].map((edits) => edits.map(at(...template, 'spec')))
 }

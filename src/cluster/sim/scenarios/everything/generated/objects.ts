@@ -1,72 +1,32 @@
 /**
- * The smallest valid object of each kind, and the edits that neither a schema nor a link suggests, such as quantities and commands. All
- * draw from a few names and labels, so that objects collide. No combination makes a controller work without end: a container that exits
- * is not restarted for ever, and only a bare pod names its node or tolerates a taint for a limited time.
+ * The smallest valid object of each kind, and the edits that neither a schema nor a link suggests, such as quantities. pod-specs.ts has
+ * those of pods. No combination makes a controller work without end: only a bare pod names its node or tolerates a taint for a limited time.
  */
-import { zoneLabel } from '../../../../../base/cluster-names.js'
 import type { Random } from '../../../../../base/random.js'
-import type { ResourceType } from '../../../../../kubernetes/client/resources.js'
 import { longAgo } from '../../controllers/user.js'
+import { anyLabels, anySelector, apps, type Edit, namesOf, partName } from './names.js'
+import {
+  anyExit,
+  anyImage,
+  anyMemory,
+  anyTaint,
+  barePodSpec,
+  debugging,
+  extendedResource,
+  mounted,
+  podSpec,
+  readinessGate,
+} from './pod-specs.js'
 
-/** Draws a strategic merge patch. */
-export type Edit = (random: Random) => object
-
-/** The names of all generated namespaces and cluster-scoped objects start with this. */
-export const prefix = 'gen-'
 const holdFinalizer = 'example.com/hold'
-const readinessGate = 'example.com/open'
-/** The name of each container and volume, so that patches of lists merge. */
-export const partName = 'main'
-export const topologyKeys = ['kubernetes.io/hostname', zoneLabel, 'app']
-
-const apps = ['x', 'y', 'z']
-const ownNames: Readonly<Record<string, readonly string[]>> = {
-  Node: ['node-1', 'node-2'],
-  Service: ['a', 'b', 'c'],
-  // A StatefulSet wants the last name too.
-  Pod: ['a', 'b', 'c', 'd', 'a-0'],
-  PersistentVolumeClaim: ['a', 'b', 'c', `${partName}-a-0`],
-  PersistentVolume: ['a', 'b', 'c', 'd'].map((name) => prefix + name),
-}
-
-export const namesOf = ({ kind, namespaced }: Pick<ResourceType, 'kind' | 'namespaced'>): readonly string[] =>
-  ownNames[kind] ?? ['a', 'b'].map((name) => (namespaced ? name : prefix + name))
-
-export const anyNamespace = (random: Random): string => prefix + (random.chance(0.9) ? 'a' : 'b')
-export const anyLabels = (random: Random): Record<string, string> => ({ app: random.pick(apps) })
-
-/** Returns a label selector that matches `labels`. */
-export function anySelector(random: Random, labels = anyLabels(random)): object {
-  if (random.chance(0.7)) return { matchLabels: labels }
-  const isOneOf = { key: 'app', operator: 'In', values: [labels['app'], random.pick(apps)] }
-  return { matchExpressions: [isOneOf, ...(random.chance(0.5) ? [{ key: 'tier', operator: 'DoesNotExist' }] : [])] }
-}
-
-const inContainer = (fields: object): object => ({ containers: [{ name: partName, ...fields }] })
-export const mounted = inContainer({ volumeMounts: [{ name: partName, mountPath: '/data' }] })
+const driver = 'gpu.example.com'
 
 const anyClass = (random: Random): string => random.pick(namesOf({ kind: 'StorageClass', namespaced: false }))
 const anySize = (random: Random): object => ({ storage: `${random.between(2, 4)}Gi` })
 const anyAmount = (random: Random): number | string => random.pick([0, 1, 1, 2, '50%', '100%'])
 const anyModes = (random: Random): string[] =>
   random.pick([['ReadWriteOnce', 'ReadWriteMany'], ['ReadWriteMany'], ['ReadWriteOncePod'], ['ReadWriteOnce']])
-const anyExit = (random: Random): string[] => ['sh', '-c', `sleep ${random.below(2)}; exit ${random.pick([0, 0, 1, 2])}`]
-const anyTaint = (random: Random): object => ({
-  key: random.pick(apps),
-  effect: random.pick(['NoSchedule', 'NoExecute', 'PreferNoSchedule']),
-})
-const anyProbe = (random: Random): object => ({ exec: { command: [random.pick(['true', 'false'])] }, periodSeconds: 5 })
 const anyAddresses = (random: Random): object[] => [{ ip: `192.0.2.${random.between(1, 3)}` }]
-
-const gated = { readinessGates: [{ conditionType: readinessGate }] }
-const forEver = { image: 'busybox:1', command: ['sleep', 'infinity'] }
-/** Edits are merged, so the init container must undo the sidecar's policy. A sidecar that exits would be restarted for ever. */
-const initLives = [{ command: ['true'], restartPolicy: null }, { restartPolicy: 'Always' }]
-const podSpec = (container: object = {}): object => ({
-  ...inContainer({ ...forEver, ...container }),
-  terminationGracePeriodSeconds: 1,
-  automountServiceAccountToken: false,
-})
 
 const claimSpec = (random: Random): object => ({
   storageClassName: anyClass(random),
@@ -83,12 +43,34 @@ const replicated = (random: Random): object => ({ spec: { replicas: random.betwe
 
 function jobSpec(random: Random): object {
   const spec = {
-    ...podSpec(random.chance(0.7) ? { command: anyExit(random) } : {}),
-    restartPolicy: random.pick(['Never', 'Never', 'OnFailure']),
+    ...podSpec(random.chance(0.7) ? anyExit(random, [0, 0, 0, 1, 2]) : {}),
+    restartPolicy: random.pick(['Never', 'Never', 'Never', 'OnFailure']),
   }
   const counts = { parallelism: random.between(1, 3), ...(random.chance(0.8) && { completions: random.between(1, 3) }) }
-  return { ...counts, backoffLimit: random.below(2), template: { metadata: { labels: anyLabels(random) }, spec } }
+  const indexed = random.chance(0.4) && { completionMode: 'Indexed', parallelism: random.between(2, 4), completions: random.between(2, 5) }
+  return { ...counts, ...indexed, backoffLimit: random.below(2), template: { metadata: { labels: anyLabels(random) }, spec } }
 }
+
+/** No run lasts until July, so a Job starts only for a missed time. */
+const anySchedule = (random: Random): string => `0 0 ${random.between(1, 9)} 7 *`
+
+function deviceRequest(random: Random): object {
+  const anyChoice = (): object => ({
+    deviceClassName: random.pick(namesOf({ kind: 'DeviceClass', namespaced: false })),
+    count: random.pick([1, 1, 2]),
+  })
+  const choices = random.chance(0.7)
+    ? { exactly: anyChoice() }
+    : { firstAvailable: ['first', 'next'].map((name) => ({ name, ...anyChoice() })) }
+  return { devices: { requests: [{ name: partName, ...choices }] } }
+}
+
+const anyDevices: Edit = (random) => ({
+  devices: Array.from({ length: random.between(1, 4) }, (_, i) => ({
+    name: `gpu-${i}`,
+    attributes: { app: { string: random.pick(['x', 'x', 'y']) } },
+  })),
+})
 
 const anyQuota: Edit = (random) => {
   const counted = ['pods', 'pods', 'count/replicasets.apps', 'services', 'persistentvolumeclaims', 'count/jobs.batch', 'requests.cpu']
@@ -100,19 +82,17 @@ const anySubsets: Edit = (random) => ({
 })
 
 /** The kinds that are missing here are only edited and deleted, because controllers or kubelets create them. */
-export const bases: Readonly<Record<string, Edit>> = {
-  Pod(random) {
-    const life = random.pick(['serves', 'serves', 'serves', 'is gated', 'ends'])
-    if (life === 'ends') return { spec: { ...podSpec({ command: anyExit(random) }), restartPolicy: 'Never' } }
-    return { spec: { ...podSpec(), ...(life === 'is gated' && gated) } }
-  },
+export const bases: Readonly<Record<string, (random: Random, name: string) => object>> = {
+  Pod: (random) => ({ spec: barePodSpec(random) }),
   Deployment: replicated,
   ReplicaSet: replicated,
   StatefulSet: replicated,
   ReplicationController: (random) => ({ spec: { replicas: random.between(1, 3), ...selecting(random, (_, labels) => ({ ...labels })) } }),
   DaemonSet: (random) => ({ spec: selecting(random) }),
   Job: (random) => ({ spec: jobSpec(random) }),
-  CronJob: (random) => ({ spec: { schedule: '@yearly', jobTemplate: { spec: jobSpec(random) } } }),
+  CronJob: (random) => ({
+    spec: { schedule: anySchedule(random), jobTemplate: { metadata: { labels: anyLabels(random) }, spec: jobSpec(random) } },
+  }),
   Service: (random) => ({ spec: { ports: [{ name: 'web', port: 80 }], ...(random.chance(0.85) && { selector: anyLabels(random) }) } }),
   Endpoints: anySubsets,
   PersistentVolumeClaim: (random) => ({ spec: claimSpec(random) }),
@@ -128,6 +108,18 @@ export const bases: Readonly<Record<string, Edit>> = {
     spec: { selector: anySelector(random), [random.pick(['minAvailable', 'maxUnavailable'])]: anyAmount(random) },
   }),
   PriorityClass: (random) => ({ value: random.between(1, 3) }),
+  DeviceClass: (random) => ({
+    spec: {
+      ...(random.chance(0.4) && { selectors: [{ cel: { expression: `device.attributes["${driver}"].app == "x"` } }] }),
+      ...(random.chance(0.7) && { extendedResourceName: extendedResource }),
+    },
+  }),
+  ResourceSlice(random, name) {
+    const place = random.pick([{ nodeName: 'node-1' }, { nodeName: 'node-1' }, { nodeName: 'node-2' }, { allNodes: true }])
+    return { spec: { driver, pool: { name, generation: 1, resourceSliceCount: 1 }, ...place, ...anyDevices(random) } }
+  },
+  ResourceClaim: (random) => ({ spec: deviceRequest(random) }),
+  ResourceClaimTemplate: (random) => ({ spec: { spec: deviceRequest(random) } }),
   ConfigMap: () => ({ data: { [partName]: 'value' } }),
   Namespace: () => ({}),
   ServiceAccount: () => ({}),
@@ -142,43 +134,43 @@ export const metadataEdits: readonly Edit[] = [
   () => ({ ownerReferences: null }),
 ]
 
-const anyImage: Edit = (random) => inContainer({ image: `busybox:${random.between(1, 3)}` })
-
-/** For the spec of a pod or of a template. A node has 8 CPUs. */
-export const podSpecEdits: readonly Edit[] = [
-  anyImage,
-  anyImage,
-  (random) => inContainer({ resources: { requests: { cpu: random.pick(['1', '3', '5']) } } }),
-  (random) => inContainer({ resources: { requests: { cpu: random.pick(['3', '5', '9']) } } }),
-  (random) => inContainer({ ports: [{ name: 'web', containerPort: 8080, ...(random.chance(0.4) && { hostPort: 8080 }) }] }),
-  (random) => inContainer({ readinessProbe: anyProbe(random) }),
-  (random) => inContainer({ [random.pick(['startupProbe', 'livenessProbe'])]: { tcpSocket: { port: 80 }, periodSeconds: 1 } }),
-  (random) => inContainer({ lifecycle: { [random.pick(['postStart', 'preStop'])]: { sleep: { seconds: 1 } } } }),
-  (random) => ({ initContainers: [{ name: 'first', ...forEver, ...random.pick(initLives) }] }),
-  (random) => ({ tolerations: [random.pick([{ operator: 'Exists' }, anyTaint(random)])] }),
-  () => gated,
-]
-
-/** For a workload that also draws PriorityClasses. Two such pods do not fit one node. */
-export const contendForNode: Edit = (random) => ({
-  ...inContainer({ resources: { requests: { cpu: '5' } } }),
-  ...(random.chance(0.5) && { priorityClassName: random.pick(namesOf({ kind: 'PriorityClass', namespaced: false })) }),
-})
-
 /** For a workload that also draws claims. */
+export const claimVolume: Edit = (random) => ({
+  ...mounted,
+  volumes: [{ name: partName, ephemeral: null, persistentVolumeClaim: { claimName: random.pick(['a', 'b', 'c']) } }],
+})
 export const ephemeralVolume: Edit = (random) => ({
   ...mounted,
-  volumes: [{ name: partName, ephemeral: { volumeClaimTemplate: { spec: claimSpec(random) } } }],
+  volumes: [{ name: partName, persistentVolumeClaim: null, ephemeral: { volumeClaimTemplate: { spec: claimSpec(random) } } }],
 })
 export const claimTemplate: Edit = (random) => ({
   spec: { volumeClaimTemplates: [{ metadata: { name: partName }, spec: claimSpec(random) }], template: { spec: mounted } },
 })
 
 const inSpec = (...edits: Edit[]): Edit[] => edits.map((edit) => (random) => ({ spec: edit(random) }))
+const rollOut: Edit = (random) => ({
+  template: random.chance(0.7) ? { spec: anyImage(random) } : annotate('restarted', random.below(2)),
+})
+const slowly: Edit = () => ({ minReadySeconds: 2 })
 const scale: Edit = (random) => ({ replicas: random.below(5) })
 /** Half of the selectors are likely to be new to the controllers. */
 const reselect: Edit = (random) => ({ selector: random.chance(0.5) ? anyLabels(random) : { app: `new-${random.below(10)}` } })
 const annotate = (key: string, value: unknown): object => ({ metadata: { annotations: { [key]: String(value) } } })
+
+function failurePolicy(random: Random, action: string): object {
+  const ignoring = { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }
+  const onExitCodes = { operator: random.pick(['In', 'NotIn']), values: [2] }
+  return { podFailurePolicy: { rules: [ignoring, { action, onExitCodes }] }, template: { spec: { restartPolicy: 'Never' } } }
+}
+
+/** For a workload in which pods use the volumes. */
+export const forPods: Readonly<Record<string, Edit>> = {
+  StorageClass: () => ({ volumeBindingMode: 'WaitForFirstConsumer' }),
+  PersistentVolume(random) {
+    const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [random.pick(['node-1', 'node-2'])] }]
+    return { spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } } }
+  },
+}
 
 export const kindEdits: Readonly<Record<string, readonly Edit[]>> = {
   Pod: [
@@ -190,6 +182,11 @@ export const kindEdits: Readonly<Record<string, readonly Edit[]>> = {
     (random) => annotate('controller.kubernetes.io/pod-deletion-cost', random.between(-1, 1)),
   ],
   Deployment: inSpec(
+    slowly,
+    rollOut,
+    rollOut,
+    (random) => ({ paused: random.chance(0.5) }),
+    (random) => ({ revisionHistoryLimit: random.below(2), progressDeadlineSeconds: random.pick([4, 600]) }),
     scale,
     scale,
     () => ({ strategy: { type: 'Recreate', rollingUpdate: null } }),
@@ -197,12 +194,17 @@ export const kindEdits: Readonly<Record<string, readonly Edit[]>> = {
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: anyAmount(random), maxUnavailable: anyAmount(random) } },
     }),
   ),
-  ReplicaSet: inSpec(scale, scale),
+  ReplicaSet: inSpec(scale, scale, slowly),
   ReplicationController: inSpec(scale, scale, (random) => {
     const labels = anyLabels(random)
     return { selector: labels, template: { metadata: { labels } } }
   }),
   StatefulSet: inSpec(
+    slowly,
+    rollOut,
+    rollOut,
+    (random) => ({ revisionHistoryLimit: random.below(2), podManagementPolicy: 'Parallel' }),
+    (random) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: random.below(3) } } }),
     scale,
     scale,
     (random) => ({ updateStrategy: { type: random.pick(['OnDelete', 'RollingUpdate']), rollingUpdate: null } }),
@@ -210,21 +212,30 @@ export const kindEdits: Readonly<Record<string, readonly Edit[]>> = {
       persistentVolumeClaimRetentionPolicy: { [random.pick(['whenScaled', 'whenDeleted'])]: random.pick(['Retain', 'Delete']) },
     }),
   ),
-  DaemonSet: inSpec((random) => ({
-    updateStrategy: {
-      rollingUpdate: random.pick([
-        { maxSurge: 1, maxUnavailable: 0 },
-        { maxSurge: 0, maxUnavailable: 2 },
-      ]),
-    },
-  })),
+  DaemonSet: inSpec(slowly, rollOut, rollOut, (random) => {
+    const rollingUpdate = random.chance(0.7) ? { maxSurge: 1, maxUnavailable: 0 } : { maxSurge: 0, maxUnavailable: 2 }
+    return { updateStrategy: { rollingUpdate }, revisionHistoryLimit: random.below(3) }
+  }),
+  CronJob: inSpec(
+    (random) => ({ schedule: anySchedule(random), concurrencyPolicy: random.pick(['Allow', 'Forbid', 'Replace']) }),
+    (random) => ({ successfulJobsHistoryLimit: random.below(2), failedJobsHistoryLimit: random.below(2) }),
+  ),
+  ResourceSlice: inSpec(anyDevices),
   Job: inSpec(
     (random) => ({ suspend: random.chance(0.5) }),
-    (random) => ({ completionMode: 'Indexed', completions: 3, ...(random.chance(0.5) && { backoffLimitPerIndex: random.below(2) }) }),
-    () => ({ completionMode: 'Indexed', completions: 2, successPolicy: { rules: [{ succeededCount: 1 }] } }),
     (random) => ({
-      podFailurePolicy: { rules: [{ action: random.pick(['FailJob', 'Count']), onExitCodes: { operator: 'In', values: [2] } }] },
+      completionMode: 'Indexed',
+      completions: random.between(2, 3),
+      backoffLimit: null,
+      backoffLimitPerIndex: random.below(2),
+      ...(random.chance(0.3) && { maxFailedIndexes: 1 }),
+      ...(random.chance(0.3) && failurePolicy(random, 'FailIndex')),
     }),
+    (random) => {
+      const rule = random.pick([{ succeededCount: 2 }, { succeededIndexes: '0,2' }, { succeededIndexes: '1-3', succeededCount: 2 }])
+      return { completionMode: 'Indexed', completions: 4, successPolicy: { rules: [rule] } }
+    },
+    (random) => failurePolicy(random, random.pick(['FailJob', 'FailJob', 'Count'])),
   ),
   Service: inSpec(
     ...Array.from({ length: 8 }, () => reselect),
@@ -258,9 +269,14 @@ export const kindEdits: Readonly<Record<string, readonly Edit[]>> = {
   ],
 }
 
-/** Patches of the subresource `status`. */
-export const statusEdits: Readonly<Record<string, Edit>> = {
-  Pod: (random) => ({ status: { conditions: [{ type: readinessGate, status: random.pick(['True', 'True', 'False']) }] } }),
-  // This makes the last New Year a missed start, which runs at once.
-  CronJob: () => ({ status: { lastScheduleTime: longAgo } }),
+/** The patches of each kind's subresources. */
+export const subresourceEdits: Readonly<Record<string, readonly (readonly [subresource: string, edit: Edit])[]>> = {
+  Pod: [
+    ['status', (random) => ({ status: { conditions: [{ type: readinessGate, status: random.pick(['True', 'True', 'False']) }] } })],
+    ['resize', (random) => ({ spec: anyMemory(random) })],
+    ['resize', (random) => ({ spec: anyMemory(random) })],
+    ['ephemeralcontainers', (random) => ({ spec: debugging(random) })],
+  ],
+  // This makes the last July a missed start, which runs at once.
+  CronJob: [['status', () => ({ status: { lastScheduleTime: longAgo } })]],
 }

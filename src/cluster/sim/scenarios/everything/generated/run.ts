@@ -1,24 +1,30 @@
 /** Sends a generated workload, and checks the rules of the desired state whenever it waits for rest, and at its end. */
 import { sleep } from '../../../../../base/clock.js'
 import { programmingErrorOf } from '../../../../../base/programming-error.js'
+import type { Plan } from '../../../../../faults/plan/plan.js'
 import { tasksOfActors } from '../../../../../faults/rest/tasks.js'
-import { ClusterState } from '../../../../../faults/verdicts/invariants/cluster-state.js'
+import { describeObject } from '../../../../../faults/verdicts/invariants/cluster-state.js'
 import { defaultBounds, type Finding, type Invariant } from '../../../../../faults/verdicts/invariants/invariant.js'
 import { selfTestInvariants } from '../../../../../faults/verdicts/invariants/kubernetes/catalog.js'
 import { convergence } from '../../../../../faults/verdicts/invariants/kubernetes/convergence.js'
 import { wrongBindings } from '../../../../../faults/verdicts/invariants/kubernetes/desired-state/bindings.js'
 import { unmetRules } from '../../../../../faults/verdicts/invariants/kubernetes/desired-state/check.js'
+import { History } from '../../../../../faults/verdicts/invariants/kubernetes/desired-state/history.js'
+import { isRestless } from '../../../../../faults/verdicts/invariants/kubernetes/desired-state/scripts.js'
+import { wrongWrites } from '../../../../../faults/verdicts/invariants/kubernetes/desired-state/writes.js'
 import { hotLoop } from '../../../../../faults/verdicts/invariants/kubernetes/hot-loop.js'
 import { isHeartbeat } from '../../../../../faults/verdicts/invariants/kubernetes/idempotence.js'
 import { namespaceEnds } from '../../../../../faults/verdicts/invariants/kubernetes/namespace-ends.js'
 import { semanticallyEqual } from '../../../../../kubernetes/api/meta/equality.js'
 import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
-import type { PersistentVolume } from '../../../../../kubernetes/api/types/core-v1.js'
+import type { PersistentVolume, Pod } from '../../../../../kubernetes/api/types/core-v1.js'
 import { laggingActors } from '../../../../../kubernetes/client/barrier.js'
 import {
+  cronJobs,
   daemonSets,
   namespaces,
   podDisruptionBudgets,
+  pods,
   type ResourceType,
   resourceQuotas,
   services,
@@ -26,11 +32,13 @@ import {
 } from '../../../../../kubernetes/client/resources.js'
 import type { User } from '../../controllers/user.js'
 import { mustHold, withoutSkipped } from '../../scenario.js'
+import type { ObjectChange } from '../commit-log.js'
 import type { CommitLogInvariant } from '../invariants.js'
 import type { Run } from '../run.js'
 import { drawWorkload } from './draw.js'
-import { namesOf, prefix } from './objects.js'
+import { namesOf, prefix } from './names.js'
 import { describeRequest, play, type Request, send } from './request.js'
+import { wrongRuntimes } from './runtimes.js'
 import type { ThemeName } from './themes.js'
 
 const invariant: CommitLogInvariant = 'DesiredStateReached'
@@ -78,28 +86,31 @@ type Parts = Pick<Run, 'sim' | 'log'>
 export class DesiredState {
   readonly #run: Parts
   readonly #faultsEndMs: number
-  readonly #cluster = new ClusterState()
-  readonly #wrongBindings: Finding[] = []
+  readonly #cluster = new History()
+  readonly #wrongWrites: Finding[] = []
   /** Whether the rules have held since the end of the faults. */
   #hasRecovered = false
   #applied = 0
-  #hasRelabelledPod = false
+  #mayBudgetsBeStale = false
   #unmet: readonly Finding[] = []
 
-  constructor(run: Parts, faultsMs: number) {
+  constructor(run: Parts, { durationMs, steps }: Pick<Plan, 'durationMs' | 'steps'>) {
     this.#run = run
-    this.#faultsEndMs = run.sim.context.clock.monotonic() + faultsMs
+    this.#faultsEndMs = run.sim.context.clock.monotonic() + durationMs
+    this.#cluster.hasTrueClocks = !steps.some(({ fault }) => fault.type.startsWith('clock-'))
   }
 
   /** Resolves when all rules hold. Rejects with code 'Violated' if they do not within the time limit. */
   async untilMet(): Promise<void> {
     const { sim } = this.#run
     const overdue = await this.#poll(Math.max(0, this.#faultsEndMs - sim.context.clock.monotonic()))
-    const unmet = overdue.length > 0 ? await this.#afterBackOffs(overdue) : []
+    const unmet = overdue.length > 0 && this.#wrongWrites.length === 0 ? await this.#afterBackOffs(overdue) : overdue
     const violations = unmet.map((finding) => ({ invariant, ...finding }))
     for (const violation of violations) sim.violated(violation)
     mustHold(violations)
     this.#hasRecovered = sim.context.clock.monotonic() >= this.#faultsEndMs
+    if (this.#hasRecovered && this.#cluster.recoveredMs === Number.POSITIVE_INFINITY && (await areCachesCurrent(this.#run)))
+      this.#cluster.recoveredMs = sim.context.clock.monotonic()
   }
 
   /** Resolves with no findings once all rules hold, or else with those at the time limit, which starts after `delayMs`. */
@@ -107,13 +118,13 @@ export class DesiredState {
     const { clock } = this.#run.sim.context
     const deadline = clock.monotonic() + delayMs + defaultBounds.convergenceMs
     let waitMs = pollMs.first
-    while (this.#check().length > 0 && clock.monotonic() < deadline) {
-      // As upstream, a budget is not recounted when a pod is relabelled away from it.
-      if (waitMs === pollMs.max && this.#hasRelabelledPod) await patchAll(this.#run, podDisruptionBudgets, touched(clock.now()))
+    while (this.#check().length > 0 && this.#wrongWrites.length === 0 && clock.monotonic() < deadline) {
+      if (waitMs === pollMs.max && this.#mayBudgetsBeStale) await patchAll(this.#run, podDisruptionBudgets, touched(clock.now()))
       await sleep(clock, waitMs)
       waitMs = Math.min(1.5 * waitMs, pollMs.max)
     }
-    return this.#unmet
+    if (this.#wrongWrites.length > 0) return this.#wrongWrites
+    return this.#unmet.length > 0 ? this.#allUnmet() : []
   }
 
   /**
@@ -133,20 +144,46 @@ export class DesiredState {
     return hasCreated || !this.#hasRecovered ? unmet : overdue
   }
 
+  /** Returns some of the findings, and none only if all rules hold. It begins with the objects that were not at rest the last time. */
   #check(): readonly Finding[] {
     const changes = this.#run.log.objects.slice(this.#applied)
     this.#applied += changes.length
     for (const change of changes) {
       this.#cluster.apply(change)
-      if (isGenerated(change.object)) this.#wrongBindings.push(...wrongBindings(change, this.#cluster))
+      if (isGenerated(change.object)) this.#wrongWrites.push(...wrongBindings(change, this.#cluster), ...wrongWrites(change, this.#cluster))
     }
-    this.#hasRelabelledPod ||= changes.some(
-      ({ object, previous }) => object.kind === 'Pod' && previous && !semanticallyEqual(object.metadata.labels, previous.metadata.labels),
+    this.#mayBudgetsBeStale ||= changes.some(isMissedByBudgets)
+    const suspects = this.#unmet.slice(0, 1).flatMap(({ objects }) => objects)
+    const again = unmetRules(
+      this.#generated().filter((object) => suspects.includes(describeObject(object))),
+      this.#cluster,
     )
-    if (changes.length > 0)
-      this.#unmet = [...this.#wrongBindings, ...unmetRules(this.#cluster.everything().filter(isGenerated), this.#cluster)]
+    this.#unmet = again.length > 0 ? again : this.#allUnmet()
     return this.#unmet
   }
+
+  #generated(): KubeObject[] {
+    return this.#cluster.everything().filter((object) => object.kind === 'Node' || (object.kind !== 'Event' && isGenerated(object)))
+  }
+
+  #allUnmet(): Finding[] {
+    const unmet = unmetRules(this.#generated(), this.#cluster)
+    return unmet.length > 0 ? unmet : wrongRuntimes(this.#cluster, this.#run.sim.machineOf)
+  }
+}
+
+/** As upstream, a budget is not recounted when a pod is relabelled away from it, or for most changes to the owners of its pods. */
+function isMissedByBudgets({ type, object, previous }: ObjectChange): boolean {
+  const isChanged = (field: 'labels' | 'ownerReferences'): boolean => !semanticallyEqual(object.metadata[field], previous?.metadata[field])
+  if (object.kind === 'Pod') return previous !== undefined && isChanged('labels')
+  const isOwner = ['Deployment', 'ReplicaSet', 'StatefulSet'].includes(object.kind)
+  return (
+    object.kind === 'ReplicationController' || (isOwner && previous !== undefined && (type === 'DELETED' || isChanged('ownerReferences')))
+  )
+}
+
+async function areCachesCurrent({ sim: { context, supervisor } }: Parts): Promise<boolean> {
+  return (await laggingActors({ context, clock: context.clock, supervisor }, defaultBounds.reactionMs)).length === 0
 }
 
 /** Gives up after a few attempts, because no other request depends on this one. */
@@ -177,25 +214,29 @@ const lastPatches = [
   [resourceQuotas, { spec: { hard: { secrets: '9' } } }],
 ] as const
 
-async function patchAll(run: Parts, resource: ResourceType, body: object): Promise<void> {
-  for (const { metadata } of run.log.objectsAt(resource.kind, run.log.revision).filter(isGenerated)) {
+async function patchAll(run: Parts, resource: ResourceType, body: object, isChosen = (_: KubeObject) => true): Promise<void> {
+  for (const { metadata } of run.log.objectsAt(resource.kind, run.log.revision).filter(isGenerated).filter(isChosen)) {
     const { namespace = '', name } = metadata
     await sendDespiteFaults(run, { resource, namespace, name, verb: 'patch', body, after: 'responses', delayMs: 0 })
   }
 }
 
 /** Call it as the faults begin. The rules compare no timestamps, so the workload waits for the end of any clock fault. */
-export async function runGenerated(run: Run, user: User, themes: readonly ThemeName[], faultsMs: number): Promise<void> {
+export async function runGenerated(run: Run, user: User, themes: readonly ThemeName[], plan: Plan): Promise<void> {
   const { sim, options } = run
   const requests = withoutSkipped(options, drawWorkload(options.seed, themes), describeRequest)
-  const rules = new DesiredState(run, faultsMs)
-  const faultsEnded = sleep(sim.context.clock, faultsMs)
+  const rules = new DesiredState(run, plan)
+  const faultsEnded = sleep(sim.context.clock, plan.durationMs)
   await user.clockFaultsEnded
   for (const name of namesOf(namespaces)) await user.create(namespaces, name)
   await play(requests, { clock: sim.context.clock, send: (request) => sendDespiteFaults(run, request), untilRest: () => rules.untilMet() })
   await faultsEnded
   await rules.untilMet()
+  // A deadline ends the crash loops. A CronJob would apply a new schedule to the past at its next reconcile, as upstream.
+  await patchAll(run, pods, { spec: { activeDeadlineSeconds: 1 } }, (pod) => isRestless(pod as Pod))
+  await patchAll(run, cronJobs, { spec: { suspend: true } })
+  await rules.untilMet()
   // A controller that saw a patch before the events that it has yet to receive would count the old state.
-  await laggingActors({ context: sim.context, clock: sim.context.clock, supervisor: sim.supervisor }, defaultBounds.reactionMs)
+  await areCachesCurrent(run)
   for (const [resource, body] of lastPatches) await patchAll(run, resource, body)
 }

@@ -2,7 +2,7 @@
 import * as api from '../../../../../kubernetes/client/resources.js'
 import { type ControllerName, controllerCatalog } from '../../../../../kubernetes/controllers/catalog.js'
 
-export const priorityClasses = api.resourceType('scheduling.k8s.io/v1', 'priorityclasses', 'PriorityClass', false)
+const priorityClasses = api.resourceType('scheduling.k8s.io/v1', 'priorityclasses', 'PriorityClass', false)
 
 interface Theme {
   /** A kind that is listed twice is drawn twice as often. */
@@ -28,6 +28,20 @@ const table = {
     needsNodes: true,
   },
   scheduling: { kinds: [pods, pods, pods, replicaSets, priorityClasses, api.podDisruptionBudgets], needsNodes: true },
+  devices: {
+    kinds: [
+      api.deviceClasses,
+      api.resourceSlices,
+      api.resourceClaims,
+      api.resourceClaims,
+      api.resourceClaimTemplates,
+      pods,
+      pods,
+      pods,
+      pods,
+    ],
+    needsNodes: true,
+  },
   nodes: { kinds: [api.nodes, api.nodes, daemonSets, replicaSets, pods, pods], needsNodes: true, isDisruptive: true },
 } satisfies Record<string, Theme>
 

@@ -8,11 +8,15 @@ import { claimNames } from '../../../../../kubernetes/api/volumes/claim-users.js
 import { type ClusterState, describeObject, groupKindOf, uidOf } from '../../cluster-state.js'
 import type { Finding } from '../../invariant.js'
 import { bindingRules } from './bindings.js'
+import { wrongEvents } from './events.js'
+import type { History } from './history.js'
+import { jobRules } from './jobs.js'
+import { kubeletRules } from './kubelet.js'
 import { jobFinalizer, mayStayTracked, podRules } from './pods.js'
 import { beside, isTerminating, type Rules } from './rule.js'
 import { workloadRules } from './workloads.js'
 
-const rules: Rules = { ...workloadRules, ...bindingRules, ...podRules }
+const rules: Rules = { ...workloadRules, ...jobRules, ...bindingRules, ...podRules }
 
 /** For each finalizer of a built-in controller: whether it has a reason to stay. */
 const finalizerReasons: Readonly<Record<string, (object: KubeObject, cluster: ClusterState) => boolean>> = {
@@ -38,7 +42,7 @@ function* deletion(object: KubeObject, cluster: ClusterState): Iterable<string> 
     if (finalizerReasons[finalizer]?.(object, cluster) === false) yield `keeps the finalizer ${finalizer} without a reason`
 }
 
-function problemsOf(object: KubeObject, cluster: ClusterState): Iterable<string> {
+function problemsOf(object: KubeObject, cluster: History): Iterable<string> {
   if (isTerminating(object)) return deletion(object, cluster)
   const namespace = cluster.get('Namespace', undefined, object.metadata.namespace ?? '')
   if (namespace && isTerminating(namespace)) return []
@@ -46,10 +50,12 @@ function problemsOf(object: KubeObject, cluster: ClusterState): Iterable<string>
   if (owners.some(({ uid }) => !cluster.byUid(uid))) return ['has an owner that is gone']
   if (object.kind === 'Namespace' && !cluster.get('ServiceAccount', object.metadata.name, 'default'))
     return ['has no default ServiceAccount']
-  return rules[groupKindOf(object)]?.(object as never, cluster) ?? []
+  const tables = cluster.hasKubelets ? [rules, kubeletRules] : [rules]
+  const problems = tables.flatMap((table) => [...(table[groupKindOf(object)]?.(object as never, cluster) ?? [])])
+  return cluster.hasKubelets ? [...problems, ...wrongEvents(object, cluster)] : problems
 }
 
 /** Returns the ways in which these objects are not yet as they must become. */
-export function unmetRules(objects: readonly KubeObject[], cluster: ClusterState): Finding[] {
+export function unmetRules(objects: readonly KubeObject[], cluster: History): Finding[] {
   return objects.flatMap((object) => [...problemsOf(object, cluster)].map((message) => ({ objects: [describeObject(object)], message })))
 }

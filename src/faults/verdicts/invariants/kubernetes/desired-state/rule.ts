@@ -3,10 +3,12 @@ import { conditionIs } from '../../../../../kubernetes/api/meta/conditions.js'
 import { type LabelQuery, matchesLabels } from '../../../../../kubernetes/api/meta/labels.js'
 import type { ApiObject } from '../../../../../kubernetes/api/meta/object.js'
 import type { Job } from '../../../../../kubernetes/api/types/batch-v1.js'
+import type { PodSpec, ResourceQuota } from '../../../../../kubernetes/api/types/core-v1.js'
 import type { ClusterState } from '../../cluster-state.js'
+import type { History } from './history.js'
 
 /** Yields a message for each way in which the object is not yet as it must become. */
-type Rule = (object: never, cluster: ClusterState) => Iterable<string>
+type Rule = (object: never, cluster: History) => Iterable<string>
 
 /** The rules for objects that are not terminating, by kind as groupKindOf() returns it. */
 export type Rules = Readonly<Record<string, Rule>>
@@ -22,6 +24,10 @@ export function* differences(pairs: Readonly<Record<string, readonly [actual: un
     if (textOf(actual) !== textOf(expected)) yield `${what} is ${textOf(actual)}, but should be ${textOf(expected)}`
 }
 
+/** Yields each message whose condition does not hold. */
+export const unless = (conditions: Readonly<Record<string, unknown>>): string[] =>
+  Object.keys(conditions).filter((message) => !conditions[message])
+
 /** Returns the objects of a kind in the namespace of `near`. */
 export const beside = <T extends ApiObject>(near: ApiObject, groupKind: string, cluster: ClusterState): T[] =>
   cluster.all<T>(groupKind).filter(({ metadata }) => metadata.namespace === near.metadata.namespace)
@@ -31,3 +37,15 @@ export const selected = <T extends ApiObject>(query: LabelQuery, objects: readon
 
 export const controlledBy = <T extends ApiObject>({ metadata: { uid = '' } }: ApiObject, groupKind: string, cluster: ClusterState): T[] =>
   cluster.controlledBy<T>(uid, groupKind)
+
+/** Whether admission may refuse what the owner creates: a quota is used up or demands requests, or the pods name something missing. */
+export function mayBeRefused(owner: ApiObject, pod: PodSpec | undefined, cluster: ClusterState): boolean {
+  const isLimiting = ({ spec, status }: ResourceQuota): boolean =>
+    Object.entries(spec?.hard ?? {}).some(([name, hard]) => name.includes('cpu') || !(Number(status?.used?.[name]) < Number(hard)))
+  const { serviceAccountName = 'default', priorityClassName } = pod ?? {}
+  return (
+    beside<ResourceQuota>(owner, 'ResourceQuota', cluster).some(isLimiting) ||
+    !cluster.get('ServiceAccount', owner.metadata.namespace, serviceAccountName) ||
+    (priorityClassName !== undefined && !cluster.get('scheduling.k8s.io/PriorityClass', undefined, priorityClassName))
+  )
+}

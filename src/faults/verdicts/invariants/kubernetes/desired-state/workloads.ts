@@ -8,26 +8,15 @@ import { controllerOf } from '../../../../../kubernetes/api/meta/owner-reference
 import { isPodTerminal } from '../../../../../kubernetes/api/pods/phase.js'
 import { untoleratedTaint } from '../../../../../kubernetes/api/scheduling/taints.js'
 import type { DaemonSet, Deployment, ReplicaSet, StatefulSet } from '../../../../../kubernetes/api/types/apps-v1.js'
-import type { CronJob, Job } from '../../../../../kubernetes/api/types/batch-v1.js'
-import type { Node, Pod, PodSpec, ReplicationController, ResourceQuota } from '../../../../../kubernetes/api/types/core-v1.js'
+import type { Node, PersistentVolumeClaim, Pod, ReplicationController, ResourceQuota } from '../../../../../kubernetes/api/types/core-v1.js'
 import type { PodDisruptionBudget } from '../../../../../kubernetes/api/types/policy-v1.js'
-import type { ClusterState } from '../../cluster-state.js'
 import { nodeOf } from '../daemon-set-per-node.js'
 import { isActive, isReady } from '../pods.js'
 import { isSame } from '../same.js'
-import { beside, controlledBy, differences, isFinished, isTerminating, nameOf, type Rules, selected } from './rule.js'
-
-/** Whether admission may refuse what the owner creates: a quota is used up or demands requests, or the pods name something missing. */
-function mayBeRefused(owner: ApiObject, pod: PodSpec | undefined, cluster: ClusterState): boolean {
-  const isLimiting = ({ spec, status }: ResourceQuota): boolean =>
-    Object.entries(spec?.hard ?? {}).some(([name, hard]) => name.includes('cpu') || !(Number(status?.used?.[name]) < Number(hard)))
-  const { serviceAccountName = 'default', priorityClassName } = pod ?? {}
-  return (
-    beside<ResourceQuota>(owner, 'ResourceQuota', cluster).some(isLimiting) ||
-    !cluster.get('ServiceAccount', owner.metadata.namespace, serviceAccountName) ||
-    (priorityClassName !== undefined && !cluster.get('scheduling.k8s.io/PriorityClass', undefined, priorityClassName))
-  )
-}
+import { isSetByUser } from '../specs.js'
+import { type History, lagMsMax } from './history.js'
+import { replicaSetHistory, revisionHistory, revisionOf } from './revisions.js'
+import { beside, controlledBy, differences, isTerminating, mayBeRefused, nameOf, type Rules, selected } from './rule.js'
 
 /** Checks adoption and release among `all`. */
 function ownership<T extends ApiObject>(owner: ApiObject, query: LabelQuery, all: readonly T[]): Iterable<string> {
@@ -37,7 +26,7 @@ function ownership<T extends ApiObject>(owner: ApiObject, query: LabelQuery, all
   return differences({ 'what it owns': [owned.map(nameOf), wanted.map(nameOf)] })
 }
 
-function* replicated(set: ReplicaSet | ReplicationController, query: LabelQuery, cluster: ClusterState): Iterable<string> {
+function* replicated(set: ReplicaSet | ReplicationController, query: LabelQuery, cluster: History): Iterable<string> {
   const { metadata, spec, status } = set
   const active = controlledBy<Pod>(set, 'Pod', cluster).filter(isActive)
   const ready = active.filter(isReady).length
@@ -49,13 +38,13 @@ function* replicated(set: ReplicaSet | ReplicationController, query: LabelQuery,
     readyReplicas: [status?.readyReplicas, ready],
     availableReplicas: [status?.availableReplicas, ready],
     fullyLabeledReplicas: [status?.fullyLabeledReplicas, selected(labelsQuery(spec?.template?.metadata?.labels ?? {}), active).length],
-    ReplicaFailure: [conditionIs(status?.conditions, 'ReplicaFailure', 'True'), isShort],
+    'the reason of ReplicaFailure': [findCondition(status?.conditions, 'ReplicaFailure')?.reason, isShort ? 'FailedCreate' : undefined],
   })
   if (!(isShort && mayBeRefused(set, spec?.template?.spec, cluster)))
     yield* differences({ 'the number of active pods': [active.length, spec?.replicas] })
 }
 
-function* deployment(owner: Deployment, cluster: ClusterState): Iterable<string> {
+function* deployment(owner: Deployment, cluster: History): Iterable<string> {
   const { metadata, spec, status } = owner
   if (!spec || mayBeRefused(owner, spec.template.spec, cluster)) return
   const sets = controlledBy<ReplicaSet>(owner, 'apps/ReplicaSet', cluster)
@@ -66,7 +55,9 @@ function* deployment(owner: Deployment, cluster: ClusterState): Iterable<string>
     'status.replicas': [status?.replicas, total((set) => set.status?.replicas)],
     readyReplicas: [status?.readyReplicas, total((set) => set.status?.readyReplicas)],
     availableReplicas: [status?.availableReplicas, total((set) => set.status?.availableReplicas)],
+    unavailableReplicas: [status?.unavailableReplicas, Math.max(0, total((set) => set.spec?.replicas) - (status?.availableReplicas ?? 0))],
   })
+  yield* deploymentConditions(owner)
   const isHealthy = (set: ReplicaSet): boolean =>
     !isTerminating(set) &&
     (set.status?.availableReplicas ?? 0) === set.spec?.replicas &&
@@ -77,11 +68,24 @@ function* deployment(owner: Deployment, cluster: ClusterState): Iterable<string>
     'the size of its ReplicaSets': [total((set) => set.spec?.replicas), spec.replicas],
     'the size of those with its template': [total((set) => (current.includes(set) ? set.spec?.replicas : 0)), spec.replicas],
     updatedReplicas: [status?.updatedReplicas, spec.replicas],
-    Available: [conditionIs(status?.conditions, 'Available', 'True'), true],
+    Progressing: [findCondition(status?.conditions, 'Progressing')?.reason, 'NewReplicaSetAvailable'],
+    ReplicaFailure: [conditionIs(status?.conditions, 'ReplicaFailure', 'True'), false],
   })
+  yield* replicaSetHistory(owner, sets, cluster)
 }
 
-const revisionOf = ({ metadata }: Pod): string | undefined => metadata.labels?.['controller-revision-hash']
+function* deploymentConditions({ spec, status }: Deployment): Iterable<string> {
+  const { replicas = 1, strategy, paused, progressDeadlineSeconds = 600 } = spec ?? {}
+  const { maxSurge = 0, maxUnavailable = 0 } = strategy?.rollingUpdate ?? {}
+  const hasNoRoom = strategy?.rollingUpdate && scaledValue(maxSurge, replicas, true) + scaledValue(maxUnavailable, replicas, false) === 0
+  const needed = replicas - (hasNoRoom ? 1 : scaledValue(maxUnavailable, replicas, false))
+  yield* differences({ Available: [conditionIs(status?.conditions, 'Available', 'True'), (status?.availableReplicas ?? 0) >= needed] })
+  const { reason = '' } = findCondition(status?.conditions, 'Progressing') ?? {}
+  if (reason === 'ProgressDeadlineExceeded') return
+  yield* differences({ 'being shown as paused': [reason === 'DeploymentPaused', paused === true] })
+  if (!paused && reason !== 'NewReplicaSetAvailable' && progressDeadlineSeconds < 10) yield 'outlives its progressDeadlineSeconds'
+}
+
 const isServing = (pod: Pod): boolean => isActive(pod) && isReady(pod)
 
 /** As upstream, the controller tries for ever to add the volume to a pod that it has adopted, and a pod's volumes are immutable. */
@@ -91,7 +95,7 @@ function lacksClaim({ spec }: StatefulSet, pod: Pod): boolean {
   return (spec?.volumeClaimTemplates ?? []).map(nameOf).some((name) => claimIn(name) !== `${name}-${nameOf(pod)}`)
 }
 
-function* statefulSet(set: StatefulSet, cluster: ClusterState): Iterable<string> {
+function* statefulSet(set: StatefulSet, cluster: History): Iterable<string> {
   const { metadata, spec, status } = set
   if (!spec || mayBeRefused(set, spec.template.spec, cluster)) return
   const pods = controlledBy<Pod>(set, 'Pod', cluster)
@@ -108,17 +112,38 @@ function* statefulSet(set: StatefulSet, cluster: ClusterState): Iterable<string>
     readyReplicas: [status?.readyReplicas, pods.filter(isReady).length],
     availableReplicas: [status?.availableReplicas, pods.filter(isReady).length],
     updatedReplicas: [status?.updatedReplicas, pods.filter((pod) => revisionOf(pod) === status?.updateRevision).length],
+    currentReplicas: [status?.currentReplicas, pods.filter((pod) => revisionOf(pod) === status?.currentRevision).length],
   })
   if (!pods.every(isServing)) return
   const names = Array.from({ length: spec.replicas ?? 1 }, (_, i) => `${metadata.name}-${(spec.ordinals?.start ?? 0) + i}`)
   if (pods.some((pod) => names.includes(nameOf(pod)) && lacksClaim(set, pod))) return
   yield* differences({ 'the list of its pods': [pods.map(nameOf), names] })
   const { type, rollingUpdate } = spec.updateStrategy ?? {}
+  const reached = type === 'RollingUpdate' ? names.slice(rollingUpdate?.partition ?? 0) : []
+  const outdated = pods.filter((pod) => reached.includes(nameOf(pod)) && revisionOf(pod) !== status?.updateRevision)
+  yield* differences({ 'the list of outdated pods': [outdated.map(nameOf), []] })
   if (type === 'RollingUpdate' && !rollingUpdate?.partition)
-    yield* differences({ updatedReplicas: [status?.updatedReplicas, names.length] })
+    yield* differences({ currentRevision: [status?.currentRevision, status?.updateRevision] })
+  yield* revisionHistory(set, cluster)
+  yield* claimOwners(set, names, cluster)
 }
 
-function* daemonSet(set: DaemonSet, cluster: ClusterState): Iterable<string> {
+/** As upstream, the controller does not watch for changes to claims, so the rule holds for those whose owners only it has set. */
+function* claimOwners(set: StatefulSet, members: readonly string[], cluster: History): Iterable<string> {
+  const { volumeClaimTemplates = [], persistentVolumeClaimRetentionPolicy: policy } = set.spec ?? {}
+  for (const name of volumeClaimTemplates.flatMap((template) => members.map((pod) => `${nameOf(template)}-${pod}`))) {
+    const claim = cluster.get<PersistentVolumeClaim>('PersistentVolumeClaim', set.metadata.namespace, name)
+    const life = claim && cluster.lifeOf(claim)
+    if (!life || !cluster.isCalm(set) || life.createdMs < cluster.lifeOf(set).createdMs || isSetByUser(claim, 'spec', 'accessModes'))
+      continue
+    if (life.versions.some(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid !== set.metadata.uid))) continue
+    const wasOwned = life.versions.some(controllerOf)
+    const isOwned = controllerOf(claim) !== undefined
+    if (policy?.whenDeleted === 'Delete' ? !wasOwned : isOwned) yield `has not applied its retention policy to the claim ${name}`
+  }
+}
+
+function* daemonSet(set: DaemonSet, cluster: History): Iterable<string> {
   const { metadata, spec, status } = set
   if (!spec || mayBeRefused(set, spec.template.spec, cluster)) return
   const pods = controlledBy<Pod>(set, 'Pod', cluster)
@@ -148,57 +173,39 @@ function* daemonSet(set: DaemonSet, cluster: ClusterState): Iterable<string> {
     pods.filter((pod) => nodeOf(pod) === node).every((pod) => isPodTerminal(pod) && isTerminating(pod))
   if (wanted.some(hasOnlyHeldPods)) return
   yield* differences({ desiredNumberScheduled: [status?.desiredNumberScheduled, wanted.length] })
-  if (!pods.every(isServing)) return
-  yield* differences({ numberReady: [status?.numberReady, wanted.length], numberAvailable: [status?.numberAvailable, wanted.length] })
+  if (!pods.every(isActive)) return
+  yield* differences({
+    currentNumberScheduled: [status?.currentNumberScheduled, wanted.length],
+    numberMisscheduled: [status?.numberMisscheduled, 0],
+    numberUnavailable: [status?.numberUnavailable, wanted.length - (status?.numberAvailable ?? 0)],
+  })
+  const ready = pods.filter(isReady).length
+  if (pods.length === wanted.length)
+    yield* differences({ numberReady: [status?.numberReady, ready], numberAvailable: [status?.numberAvailable, ready] })
+  if (ready < pods.length) return
+  yield* differences({ 'the number of its pods': [pods.length, wanted.length] })
+  yield* revisionHistory(set, cluster)
   if (spec.updateStrategy?.type === 'RollingUpdate')
     yield* differences({ updatedNumberScheduled: [status?.updatedNumberScheduled, wanted.length] })
 }
 
-function* job(owner: Job, cluster: ClusterState): Iterable<string> {
-  const { spec, status } = owner
-  if (!spec) return
-  const pods = controlledBy<Pod>(owner, 'Pod', cluster)
-  const active = pods.filter(isActive)
-  if (isFinished(owner)) {
-    if (spec.ttlSecondsAfterFinished !== undefined) yield 'has finished, and outlives its ttlSecondsAfterFinished'
-    return yield* differences({ 'status.active': [status?.active, 0] })
-  }
-  yield* differences({
-    'status.active': [status?.active, active.length],
-    'status.ready': [status?.ready, active.filter(isReady).length],
-    'status.terminating': [status?.terminating, pods.filter((pod) => isTerminating(pod) && !isPodTerminal(pod)).length],
-    Suspended: [conditionIs(status?.conditions, 'Suspended', 'True'), spec.suspend],
-  })
-  const { succeeded = 0, failed = 0, failedIndexes } = status ?? {}
-  const { parallelism = 1, completions, backoffLimit = 6, activeDeadlineSeconds } = spec
-  const remaining = completions === undefined ? (succeeded > 0 ? 0 : parallelism) : completions - succeeded
-  const isDone = (completions === undefined ? succeeded > 0 : remaining <= 0) && active.length === 0
-  if (isDone || failed > backoffLimit || (activeDeadlineSeconds !== undefined && !spec.suspend)) yield 'should have finished'
-  else if (spec.suspend) yield* differences({ 'the number of active pods': [active.length, 0] })
-  else if (remaining > 0 && !failedIndexes && !mayBeRefused(owner, spec.template.spec, cluster))
-    yield* differences({ 'the number of active pods': [active.length, Math.min(parallelism, remaining)] })
+/** The sum of the replicas that the pods' controllers want, or undefined if one is gone or has no scale. A Deployment stands for its ReplicaSets. */
+function scaleOf(pods: readonly Pod[], cluster: History): number | undefined {
+  const controller = (object: ApiObject): ReplicaSet | undefined => cluster.byUid(controllerOf(object)?.uid ?? '')
+  const owners = pods.filter(controllerOf).map(controller)
+  const scaled = new Set(owners.map((owner) => (owner && controllerOf(owner)?.kind === 'Deployment' ? controller(owner) : owner)))
+  const sum = [...scaled].reduce((total, owner) => total + (owner?.spec?.replicas ?? Number.NaN), 0)
+  return Number.isNaN(sum) ? undefined : sum
 }
 
-function* cronJob(owner: CronJob, cluster: ClusterState): Iterable<string> {
-  const { spec, status } = owner
-  const jobs = controlledBy<Job>(owner, 'batch/Job', cluster)
-  const ended = (status?.active ?? []).filter(({ uid = '' }) => {
-    const started = cluster.byUid<Job>(uid)
-    return !started || (jobs.includes(started) && isFinished(started))
-  })
-  yield* differences({ 'the list of ended Jobs in status.active': [ended.map(({ name }) => name), []] })
-  for (const [type, limit = 0] of Object.entries({ Complete: spec?.successfulJobsHistoryLimit, Failed: spec?.failedJobsHistoryLimit })) {
-    const kept = jobs.filter((one) => !isTerminating(one) && conditionIs(one.status?.conditions, type, 'True')).length
-    if (kept > limit) yield `keeps ${kept} Jobs that are ${type}, but its limit is ${limit}`
-  }
-}
-
-function* budget(owner: PodDisruptionBudget, cluster: ClusterState): Iterable<string> {
+function* budget(owner: PodDisruptionBudget, cluster: History): Iterable<string> {
   const { metadata, spec, status } = owner
-  // The controller fails if it cannot tell how many pods an owner wants, and then allows nothing.
-  if (findCondition(status?.conditions, 'DisruptionAllowed')?.reason === 'SyncFailed')
-    return yield* differences({ disruptionsAllowed: [status?.disruptionsAllowed, 0] })
   const pods = selected(labelSelectorQuery(spec?.selector), beside<Pod>(owner, 'Pod', cluster))
+  const expected = typeof spec?.minAvailable === 'number' ? pods.length : scaleOf(pods, cluster)
+  const hasFailed = findCondition(status?.conditions, 'DisruptionAllowed')?.reason === 'SyncFailed'
+  // The controller fails if it cannot tell how many pods an owner wants, and then allows nothing.
+  if (expected === undefined)
+    return yield* differences({ disruptionsAllowed: [status?.disruptionsAllowed, 0], SyncFailed: [hasFailed, true] })
   const healthy = pods.filter((pod) => isReady(pod) && !isTerminating(pod) && !status?.disruptedPods?.[nameOf(pod)]).length
   const { expectedPods = 0, desiredHealthy = 0 } = status ?? {}
   const { minAvailable, maxUnavailable } = spec ?? {}
@@ -206,8 +213,9 @@ function* budget(owner: PodDisruptionBudget, cluster: ClusterState): Iterable<st
     maxUnavailable === undefined
       ? scaledValue(minAvailable ?? 0, expectedPods, true)
       : expectedPods - scaledValue(maxUnavailable, expectedPods, true)
-  if (typeof minAvailable === 'number') yield* differences({ expectedPods: [expectedPods, pods.length] })
   yield* differences({
+    SyncFailed: [hasFailed, false],
+    expectedPods: [expectedPods, expected],
     observedGeneration: [status?.observedGeneration, metadata.generation],
     currentHealthy: [status?.currentHealthy, healthy],
     desiredHealthy: [desiredHealthy, Math.max(0, desired)],
@@ -215,7 +223,44 @@ function* budget(owner: PodDisruptionBudget, cluster: ClusterState): Iterable<st
   })
 }
 
-/** The usage is not checked, because an API server that has not seen a new quota charges nothing, and the recount is minutes later. */
+/** Checks a write of a workload: a pod is available only after its minReadySeconds, less the second that a timestamp can lose. */
+export function* earlyAvailability(set: ReplicaSet & DaemonSet, before: ReplicaSet & DaemonSet, cluster: History): Iterable<string> {
+  const countOf = ({ status }: typeof set): number => status?.availableReplicas ?? status?.numberAvailable ?? 0
+  if (countOf(set) <= countOf(before) || !cluster.hasTrueClocks || !cluster.isCalm(set)) return
+  const seconds = Math.min(...cluster.lifeOf(set).versions.map(({ spec }) => spec?.minReadySeconds ?? 0))
+  const readyBeforeMs = cluster.timeMs - 1000 * (seconds - 1) + lagMsMax
+  const own = cluster.lives<Pod>('Pod').filter(({ versions }) => versions.some((pod) => controllerOf(pod)?.uid === set.metadata.uid))
+  const available = own.filter((life) => life.firstMs(isReady) <= readyBeforeMs || !cluster.isCalm(life.last)).length
+  if (countOf(set) > available) yield `counts ${countOf(set)} available pods, but only ${available} have been ready for long enough`
+}
+
+const countedKinds: Readonly<Record<string, string>> = {
+  pods: 'Pod',
+  services: 'Service',
+  persistentvolumeclaims: 'PersistentVolumeClaim',
+  'count/replicasets.apps': 'apps/ReplicaSet',
+  'count/jobs.batch': 'batch/Job',
+}
+
+/**
+ * Checks the write in which the controller recounts a quota for new limits. At other times the usage can be off for minutes, as upstream:
+ * a create is charged even if it then fails, and an API server that has not seen a new quota charges nothing.
+ */
+export function* wrongUsage(owner: ResourceQuota, before: ResourceQuota, cluster: History): Iterable<string> {
+  const sinceMs = cluster.timeMs - lagMsMax
+  if (isSame(owner.status?.hard, before.status?.hard) || owner.spec?.scopes || sinceMs < cluster.recoveredMs) return
+  for (const [name, used] of Object.entries(owner.status?.used ?? {})) {
+    const lives = cluster.lives<Pod>(countedKinds[name] ?? '').filter(({ first }) => first.metadata.namespace === owner.metadata.namespace)
+    const recent = lives.filter(({ goneMs }) => goneMs >= sinceMs)
+    const certain = recent.filter(
+      ({ createdMs, goneMs, last }) => createdMs < sinceMs && goneMs > cluster.timeMs && (name !== 'pods' || isActive(last)),
+    )
+    const possible = recent.filter((life) => name !== 'pods' || !life.since(sinceMs).every(isPodTerminal))
+    const isRight = !countedKinds[name] || (Number(used) >= certain.length && Number(used) <= possible.length)
+    if (!isRight) yield `counts ${used} ${name}, but its namespace has ${certain.length}`
+  }
+}
+
 function quota({ spec, status }: ResourceQuota): Iterable<string> {
   const limitsOf = (hard: object = {}): string[] => Object.entries(hard).map((entry) => entry.join('='))
   return differences({
@@ -230,8 +275,6 @@ export const workloadRules: Rules = {
   'apps/Deployment': deployment,
   'apps/StatefulSet': statefulSet,
   'apps/DaemonSet': daemonSet,
-  'batch/Job': job,
-  'batch/CronJob': cronJob,
   'policy/PodDisruptionBudget': budget,
   ResourceQuota: quota,
 }
