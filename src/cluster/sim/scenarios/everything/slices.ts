@@ -93,8 +93,16 @@ const mounts: Slice = {
   tasks: [],
 }
 
+const devices: Slice = {
+  name: 'pods with devices',
+  themes: ['devices'],
+  controllers: ['resourceclaim-controller'],
+  contests: [],
+  tasks: [],
+}
+
 /** The order in which the slices take turns. */
-export const slices: readonly Slice[] = [api, services, workloads, volumes, otherWorkloads, api, limits, scheduling, mounts]
+export const slices: readonly Slice[] = [api, services, workloads, volumes, otherWorkloads, api, limits, scheduling, mounts, devices]
 
 /** Whether the slice has a scheduler and kubelets. */
 export const hasNodes = (slice: Slice): boolean => slice.themes.some((name) => themes[name].needsNodes)

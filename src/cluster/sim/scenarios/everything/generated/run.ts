@@ -43,6 +43,8 @@ import type { ThemeName } from './themes.js'
 
 const invariant: CommitLogInvariant = 'DesiredStateReached'
 const attemptsMax = 3
+/** The other requests wait for the end of the faults, because some rules are exact only then. */
+const shareUnderFaults = 0.6
 const pollMs = { first: 20, max: 1_000 }
 
 export function isGenerated(object: KubeObject): boolean {
@@ -224,14 +226,24 @@ async function patchAll(run: Parts, resource: ResourceType, body: object, isChos
 /** Call it as the faults begin. The rules compare no timestamps, so the workload waits for the end of any clock fault. */
 export async function runGenerated(run: Run, user: User, themes: readonly ThemeName[], plan: Plan): Promise<void> {
   const { sim, options } = run
-  const requests = withoutSkipped(options, drawWorkload(options.seed, themes), describeRequest)
+  const drawn = drawWorkload(options.seed, themes)
+  const requests = withoutSkipped(options, drawn, describeRequest)
+  const isEarly = (request: Request): boolean => drawn.indexOf(request) < shareUnderFaults * drawn.length
   const rules = new DesiredState(run, plan)
   const faultsEnded = sleep(sim.context.clock, plan.durationMs)
   await user.clockFaultsEnded
   for (const name of namesOf(namespaces)) await user.create(namespaces, name)
-  await play(requests, { clock: sim.context.clock, send: (request) => sendDespiteFaults(run, request), untilRest: () => rules.untilMet() })
+  const player = {
+    clock: sim.context.clock,
+    send: (request: Request) => sendDespiteFaults(run, request),
+    untilRest: () => rules.untilMet(),
+  }
+  await play(requests.filter(isEarly), player)
   await faultsEnded
-  await rules.untilMet()
+  await play(
+    requests.filter((request) => !isEarly(request)),
+    player,
+  )
   // A deadline ends the crash loops. A CronJob would apply a new schedule to the past at its next reconcile, as upstream.
   await patchAll(run, pods, { spec: { activeDeadlineSeconds: 1 } }, (pod) => isRestless(pod as Pod))
   await patchAll(run, cronJobs, { spec: { suspend: true } })

@@ -91,8 +91,10 @@ function* pod(owner: Pod, cluster: History): Iterable<string> {
     return
   }
   if (spec.containers.every((one) => fates.get(one) === 'ends')) yield 'has not ended, although its containers do'
+  // An ephemeral container does not return after a reboot.
   for (const one of spec.ephemeralContainers ?? [])
-    yield* differences({ [`the state of ${one.name}`]: [stateOf(statusOf(owner, one)), 'running'] })
+    if (statusOf(owner, one)?.state?.terminated?.reason !== 'Unknown')
+      yield* differences({ [`the state of ${one.name}`]: [stateOf(statusOf(owner, one)), 'running'] })
   const areGatesOpen = (spec.readinessGates ?? []).every(({ conditionType }) => conditionIs(status.conditions, conditionType, 'True'))
   yield* differences({ Ready: [isReady(owner), conditionIs(status.conditions, 'ContainersReady', 'True') && areGatesOpen] })
   yield* resize(owner, node, cluster)

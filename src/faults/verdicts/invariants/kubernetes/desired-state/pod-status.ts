@@ -37,7 +37,7 @@ function* container(pod: Pod, spec: Container, status: ContainerStatus): Iterabl
   yield* unless({
     'is not in exactly one state': Object.keys(state).length === 1,
     'is started, but does not run': !started || state.running,
-    'has a wrong readiness': isRegularInit ? ready === (state.terminated?.exitCode === 0) : !ready || started,
+    'has a wrong readiness': !ready || (isRegularInit ? state.terminated?.exitCode === 0 : started),
     'runs without an id, an image or a start time': !state.running || (containerID && imageID && state.running.startedAt),
     'is ready, although its probe fails': !ready || !fails(spec.readinessProbe),
     'is started, although its startup probe fails': !started || !fails(spec.startupProbe),
@@ -58,6 +58,7 @@ function* calmContainer(life: Life<Pod>, spec: Container, status: ContainerStatu
   const boundMs = life.firstMs((version) => version.spec?.nodeName)
   const hookMs = 1000 * Number(spec.lifecycle?.postStart?.sleep?.seconds ?? 0)
   yield* unless({
+    'has initialized the pod, but is not ready': status.ready || !regularInits(pod).includes(spec) || state.terminated?.exitCode !== 0,
     'has ended without a cause': !state.terminated?.containerID || mayEnd,
     'has restarted without a cause': !last || endsItself || !isUnchanged,
     'was killed, although it stops at once': ![state.terminated, last].some((end) => end?.containerID && end.exitCode === 137),
