@@ -185,6 +185,30 @@ t.test('a restarted kubelet writes no status of a pod that is blocked, has faile
   t.equal(message, '')
 })
 
+t.test('a restarted kubelet keeps the admitted resize of a container that has exited', async (t) => {
+  const message = await withUser(async (user) => {
+    const { sim } = user
+    const requesting = (memory: string) => ({ name: 'done', resources: { requests: { memory } } })
+    const containers = [{ ...requesting('1Gi'), image: 'busybox:1', command: ['true'] }, ...template('a').spec.containers]
+    await user.create(api.pods, 'a', { spec: template('a', { restartPolicy: 'Never', containers }).spec })
+    await sim.settled()
+    await sim.client.patch(
+      api.pods,
+      'a',
+      'strategic',
+      { spec: { containers: [requesting('2Gi')] } },
+      { namespace: 'default', subresource: 'resize' },
+    )
+    await sim.settled()
+    const before = await sim.client.get(api.pods, 'a', { namespace: 'default' })
+    await sim.supervisor.restart('kubelet-node-1')
+    await sim.settled()
+    t.same(before.status?.containerStatuses?.[0]?.allocatedResources, { memory: '2Gi' })
+    t.same(await sim.client.get(api.pods, 'a', { namespace: 'default' }), before)
+  })
+  t.equal(message, '')
+})
+
 t.test('a killed kubelet restarts no container', async (t) => {
   const message = await withUser(async (user) => {
     const { client, context, supervisor } = user.sim

@@ -52,10 +52,15 @@ export function adopt(state: PodState, found: RuntimeState, addresses: AddressPo
     ...(status?.ephemeralContainerStatuses ?? []),
   ]
   const own = found.containers.filter(({ podUid }) => podUid === uid)
+  // The status of a container that has exited keeps the resources of its run, also after a resize has been admitted.
+  const isObserved = status?.observedGeneration === (pod.metadata.generation ?? 0) && !pod.metadata.deletionTimestamp
+  const isAdmitted = isObserved && !terminal && !status?.conditions?.some(({ type }) => type === 'PodResizePending')
   const runsByName = grouped(own, ({ name }) => name)
   for (const record of state.containers) {
     const runs = (runsByName.get(record.name) ?? []).sort((a, b) => a.attempt - b.attempt)
+    const wanted = record.allocated
     adoptContainer(record, runs, findNamed(before, record.name))
+    if (isAdmitted) record.allocated = wanted
     record.inherited = state.actual
     // The previous kubelet may have died before it reported this container's start.
     if (record.phase === 'running') updateReadiness(state, record)
