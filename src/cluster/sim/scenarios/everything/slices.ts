@@ -61,10 +61,18 @@ const volumes: Slice = {
   tasks: [],
 }
 
-const otherWorkloads: Slice = {
-  name: 'StatefulSets, DaemonSets and Jobs',
-  themes: ['stateful', 'batch'],
-  controllers: ['statefulset-controller', 'daemonset-controller', 'job-controller', 'cronjob-controller'],
+const stateful: Slice = {
+  name: 'StatefulSets and DaemonSets',
+  themes: ['stateful'],
+  controllers: ['statefulset-controller', 'daemonset-controller'],
+  contests: [],
+  tasks: [],
+}
+
+const batch: Slice = {
+  name: 'Jobs and CronJobs',
+  themes: ['batch'],
+  controllers: ['job-controller', 'cronjob-controller'],
   contests: [],
   tasks: [],
 }
@@ -102,7 +110,7 @@ const devices: Slice = {
 }
 
 /** The order in which the slices take turns. */
-export const slices: readonly Slice[] = [api, services, workloads, volumes, otherWorkloads, api, limits, scheduling, mounts, devices]
+export const slices: readonly Slice[] = [api, services, workloads, volumes, batch, api, stateful, scheduling, mounts, devices, limits, api]
 
 /** Whether the slice has a scheduler and kubelets. */
 export const hasNodes = (slice: Slice): boolean => slice.themes.some((name) => themes[name].needsNodes)

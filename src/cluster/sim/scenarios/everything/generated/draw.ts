@@ -1,4 +1,5 @@
 /** Draws a workload: a list of requests that is a pure function of the seed. */
+import { defined } from '../../../../../base/assert.js'
 import { createRandom, type Random } from '../../../../../base/random.js'
 import { semanticallyEqual } from '../../../../../kubernetes/api/meta/equality.js'
 import { applyStrategicMerge } from '../../../../../kubernetes/api/patch/strategic-merge.js'
@@ -8,7 +9,7 @@ import { type Edits, editsOf, schemaOf } from './edits.js'
 import { anyLabels, anyNamespace, type Edit, namesOf } from './names.js'
 import { bases, subresourceEdits } from './objects.js'
 import type { Action, Request, Target, Timing } from './request.js'
-import { kindsOf, type ThemeName } from './themes.js'
+import { kindsOf, type ThemeName, themes } from './themes.js'
 
 /** The kinds of which controllers create objects, under names that a workload cannot know. */
 const controlled = new Set(['Pod', 'ReplicaSet', 'Job', 'ControllerRevision', 'EndpointSlice', 'PersistentVolumeClaim'])
@@ -21,6 +22,7 @@ class Drawing {
   readonly #random: Random
   readonly #kinds: readonly ResourceType[]
   readonly #edits: ReadonlyMap<ResourceType, Edits>
+  readonly #decks = new Map<readonly unknown[], unknown[]>()
   /** The targets that have been created and not deleted. Requests prefer them, but cannot rely on them. */
   #created: Target[] = []
 
@@ -45,7 +47,7 @@ class Drawing {
   /** Adds one request, or a few similar ones at almost the same time. */
   step(): void {
     const random = this.#random
-    const resource = random.pick(this.#kinds)
+    const resource = this.#deal(this.#kinds)
     const timing: Timing = { after: random.chance(0.25) ? 'rest' : 'responses', delayMs: random.pick([0, 0, 5, 30, 200]) }
     if (bases[resource.kind] && random.chance(this.#createdOf(resource).length < (resource === pods ? 5 : 2) ? 0.6 : 0.2)) {
       this.#create(resource, timing)
@@ -63,6 +65,13 @@ class Drawing {
       this.#handOver(target, random.pick(siblings), action, move)
     else while (random.chance(0.25)) this.#add(this.#anyTarget(resource), move(), this.#atOnce())
     if (random.chance(0.8)) this.#followSelector()
+  }
+
+  /** Picks each of the items once before it picks any again, because a workload is too short to leave that to chance. */
+  #deal<T>(items: readonly T[]): T {
+    const left = this.#decks.get(items)?.length ? (this.#decks.get(items) as T[]) : this.#random.shuffle(items)
+    this.#decks.set(items, left)
+    return defined(left.pop(), 'there are items to pick')
   }
 
   #atOnce(): Timing {
@@ -121,7 +130,7 @@ class Drawing {
   }
 
   #anyEdit(resource: ResourceType, which: 'ofNew' | 'ofExisting'): Edit {
-    return this.#random.pick(this.#random.pick(this.#edits.get(resource)?.[which] ?? []))
+    return this.#deal(this.#deal(this.#edits.get(resource)?.[which] ?? []))
   }
 
   #creation({ resource, name }: Target): Action {
@@ -129,7 +138,7 @@ class Drawing {
     let body: unknown = { metadata: { labels: anyLabels(random) }, ...bases[resource.kind]?.(random, String(name)) }
     const typical = this.#edits.get(resource)?.typical ?? []
     const edits = [
-      ...typical.filter(([probability, some]) => some.length > 0 && random.chance(probability)).map(([, some]) => random.pick(some)),
+      ...typical.filter(([probability, some]) => some.length > 0 && random.chance(probability)).map(([, some]) => this.#deal(some)),
       ...Array.from({ length: random.below(typical.length > 1 ? 3 : 5) }, () => this.#anyEdit(resource, 'ofNew')),
     ]
     for (const edit of edits) body = applyStrategicMerge(body, edit(random), schemaOf(resource))
@@ -137,7 +146,7 @@ class Drawing {
   }
 
   #subresourceMove({ kind }: ResourceType): Move {
-    const [subresource, edit] = this.#random.pick(subresourceEdits[kind] ?? [])
+    const [subresource, edit] = this.#deal(subresourceEdits[kind] ?? [])
     return () => ({ verb: 'patch', subresource, body: edit(this.#random) })
   }
 
@@ -159,10 +168,11 @@ class Drawing {
 
 const isSameTarget = (a: Target, b: Target): boolean => a.resource === b.resource && a.namespace === b.namespace && a.name === b.name
 
-export function drawWorkload(seed: string, themes: readonly ThemeName[]): Request[] {
+export function drawWorkload(seed: string, names: readonly ThemeName[]): Request[] {
   const random = createRandom(`everything/generated/${seed}`)
-  const drawing = new Drawing(random, kindsOf(themes))
+  const drawing = new Drawing(random, kindsOf(names))
   drawing.populate()
-  for (let steps = random.between(18, 40); steps > 0; steps--) drawing.step()
+  const isCostly = names.some((name) => themes[name].isCostly)
+  for (let steps = isCostly ? random.between(15, 25) : random.between(25, 40); steps > 0; steps--) drawing.step()
   return drawing.requests
 }

@@ -120,7 +120,7 @@ export function editsOf(resource: ResourceType, kinds: readonly ResourceType[]):
   const hasClaims = kinds.some((other) => other.kind === 'PersistentVolumeClaim')
   const ownLinks = links.filter(({ from }) => Array.isArray(from) && from.includes(keyOfType(resource)))
   const metadata = objects.metadataEdits.map(at('metadata'))
-  const ofSpec = [own, scalarEdits(schema), linkEdits(schema, ownLinks, kinds)]
+  const ofSpec = [own, objects.policies[kind] ?? [], scalarEdits(schema), linkEdits(schema, ownLinks, kinds)]
   const ofPods = podEditsOf(resource, kinds, hasClaims)
   const filled = (groups: readonly (readonly Edit[])[]): (readonly Edit[])[] => groups.filter(({ length }) => length > 0)
   // Most of the spec of a pod or a claim is immutable.
@@ -139,10 +139,13 @@ function typicalOf(resource: ResourceType, kinds: readonly ResourceType[]): Like
   const has = (name: string): number => Number(kinds.some((other) => other.kind === name))
   const forPods = objects.forPods[kind]
   if (!template) return forPods ? [[0.5 * has('Pod'), [forPods]]] : []
+  const policies = objects.policies[kind] ?? []
+  const withClaims = Number(kind === 'StatefulSet') * has('PersistentVolumeClaim')
   const isBare = Number(kind === 'Pod')
   const ofPodSpec: Likely[] = [
-    [0.5, specs.features],
-    [0.7 * isBare, specs.features],
+    [0.5 * isBare, specs.troubles],
+    [0.3, specs.features],
+    [0.9 * isBare, specs.features],
     [0.3 * isBare, [specs.secondContainer]],
     [0.5 * isBare, [specs.resizable]],
     [0.6 * has('PriorityClass'), [specs.contendForNode]],
@@ -153,8 +156,10 @@ function typicalOf(resource: ResourceType, kinds: readonly ResourceType[]): Like
   ]
   return [
     ...ofPodSpec.map(([probability, edits]): Likely => [probability, edits.map(at(...template, 'spec'))]),
-    [0.8 * Number(kind === 'StatefulSet') * has('PersistentVolumeClaim'), [objects.claimTemplate]],
-    [0.6 * (1 - isBare), objects.kindEdits[kind] ?? []],
+    [0.8 * withClaims, [objects.claimTemplate]],
+    [0.8 * withClaims, [objects.retention]],
+    [0.8, policies],
+    [0.4, policies],
   ]
 }
 

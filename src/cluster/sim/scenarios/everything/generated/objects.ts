@@ -5,18 +5,7 @@
 import type { Random } from '../../../../../base/random.js'
 import { longAgo } from '../../controllers/user.js'
 import { anyLabels, anySelector, apps, type Edit, namesOf, partName } from './names.js'
-import {
-  anyExit,
-  anyImage,
-  anyMemory,
-  anyTaint,
-  barePodSpec,
-  debugging,
-  extendedResource,
-  mounted,
-  podSpec,
-  readinessGate,
-} from './pod-specs.js'
+import { anyExit, anyImage, anyMemory, anyTaint, debugging, extendedResource, mounted, podSpec, readinessGate } from './pod-specs.js'
 
 const holdFinalizer = 'example.com/hold'
 const driver = 'gpu.example.com'
@@ -66,7 +55,7 @@ function deviceRequest(random: Random): object {
 }
 
 const anyDevices: Edit = (random) => ({
-  devices: Array.from({ length: random.between(1, 4) }, (_, i) => ({
+  devices: Array.from({ length: random.between(2, 5) }, (_, i) => ({
     name: `gpu-${i}`,
     attributes: { app: { string: random.pick(['x', 'x', 'y']) } },
   })),
@@ -83,7 +72,7 @@ const anySubsets: Edit = (random) => ({
 
 /** The kinds that are missing here are only edited and deleted, because controllers or kubelets create them. */
 export const bases: Readonly<Record<string, (random: Random, name: string) => object>> = {
-  Pod: (random) => ({ spec: barePodSpec(random) }),
+  Pod: () => ({ spec: podSpec() }),
   Deployment: replicated,
   ReplicaSet: replicated,
   StatefulSet: replicated,
@@ -115,7 +104,7 @@ export const bases: Readonly<Record<string, (random: Random, name: string) => ob
     },
   }),
   ResourceSlice(random, name) {
-    const place = random.pick([{ nodeName: 'node-1' }, { nodeName: 'node-1' }, { nodeName: 'node-2' }, { allNodes: true }])
+    const place = random.pick([{ nodeName: name.endsWith('a') ? 'node-1' : 'node-2' }, { nodeName: 'node-1' }, { allNodes: true }])
     return { spec: { driver, pool: { name, generation: 1, resourceSliceCount: 1 }, ...place, ...anyDevices(random) } }
   },
   ResourceClaim: (random) => ({ spec: deviceRequest(random) }),
@@ -172,57 +161,35 @@ export const forPods: Readonly<Record<string, Edit>> = {
   },
 }
 
-export const kindEdits: Readonly<Record<string, readonly Edit[]>> = {
-  Pod: [
-    ...inSpec(
-      (random) => ({ schedulingGates: random.chance(0.5) ? [{ name: readinessGate }] : null }),
-      (random) => ({ tolerations: [{ key: random.pick(apps), effect: 'NoExecute', tolerationSeconds: random.below(3) }] }),
-      () => ({ activeDeadlineSeconds: 1 }),
-    ),
-    (random) => annotate('controller.kubernetes.io/pod-deletion-cost', random.between(-1, 1)),
-  ],
+/** The policies of each kind of workload. Most new workloads get one or two. */
+export const policies: Readonly<Record<string, readonly Edit[]>> = {
   Deployment: inSpec(
     slowly,
-    rollOut,
-    rollOut,
-    (random) => ({ paused: random.chance(0.5) }),
     (random) => ({ revisionHistoryLimit: random.below(2), progressDeadlineSeconds: random.pick([4, 600]) }),
-    scale,
-    scale,
     () => ({ strategy: { type: 'Recreate', rollingUpdate: null } }),
     (random) => ({
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: anyAmount(random), maxUnavailable: anyAmount(random) } },
     }),
   ),
-  ReplicaSet: inSpec(scale, scale, slowly),
-  ReplicationController: inSpec(scale, scale, (random) => {
-    const labels = anyLabels(random)
-    return { selector: labels, template: { metadata: { labels } } }
-  }),
   StatefulSet: inSpec(
     slowly,
-    rollOut,
-    rollOut,
-    (random) => ({ revisionHistoryLimit: random.below(2), podManagementPolicy: 'Parallel' }),
+    () => ({ podManagementPolicy: 'Parallel' }),
+    (random) => ({ revisionHistoryLimit: random.below(2) }),
     (random) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: random.below(3) } } }),
-    scale,
-    scale,
     (random) => ({ updateStrategy: { type: random.pick(['OnDelete', 'RollingUpdate']), rollingUpdate: null } }),
+  ),
+  DaemonSet: inSpec(
+    slowly,
     (random) => ({
-      persistentVolumeClaimRetentionPolicy: { [random.pick(['whenScaled', 'whenDeleted'])]: random.pick(['Retain', 'Delete']) },
+      revisionHistoryLimit: random.below(2),
+      updateStrategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: random.between(1, 2) } },
     }),
+    () => ({ updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } }),
+    () => ({ updateStrategy: { rollingUpdate: { maxSurge: '100%', maxUnavailable: 0 } } }),
   ),
-  DaemonSet: inSpec(slowly, rollOut, rollOut, (random) => {
-    const rollingUpdate = random.chance(0.7) ? { maxSurge: 1, maxUnavailable: 0 } : { maxSurge: 0, maxUnavailable: 2 }
-    return { updateStrategy: { rollingUpdate }, revisionHistoryLimit: random.below(3) }
-  }),
-  CronJob: inSpec(
-    (random) => ({ schedule: anySchedule(random), concurrencyPolicy: random.pick(['Allow', 'Forbid', 'Replace']) }),
-    (random) => ({ successfulJobsHistoryLimit: random.below(2), failedJobsHistoryLimit: random.below(2) }),
-  ),
-  ResourceSlice: inSpec(anyDevices),
   Job: inSpec(
-    (random) => ({ suspend: random.chance(0.5) }),
+    () => ({ suspend: true }),
+    (random) => ({ activeDeadlineSeconds: random.between(1, 2) }),
     (random) => ({
       completionMode: 'Indexed',
       completions: random.between(2, 3),
@@ -237,6 +204,41 @@ export const kindEdits: Readonly<Record<string, readonly Edit[]>> = {
     },
     (random) => failurePolicy(random, random.pick(['FailJob', 'FailJob', 'Count'])),
   ),
+  CronJob: inSpec(
+    (random) => ({ concurrencyPolicy: random.pick(['Forbid', 'Replace']) }),
+    (random) => ({ successfulJobsHistoryLimit: random.below(2), failedJobsHistoryLimit: random.below(2) }),
+  ),
+}
+
+/** For a workload that also draws claims. */
+export const retention: Edit = (random) => {
+  const anyPolicy = (): string => random.pick(['Retain', 'Delete'])
+  return { spec: { persistentVolumeClaimRetentionPolicy: { whenScaled: anyPolicy(), whenDeleted: anyPolicy() } } }
+}
+
+export const kindEdits: Readonly<Record<string, readonly Edit[]>> = {
+  Pod: [
+    ...inSpec(
+      (random) => ({ schedulingGates: random.chance(0.5) ? [{ name: readinessGate }] : null }),
+      (random) => ({ tolerations: [{ key: random.pick(apps), effect: 'NoExecute', tolerationSeconds: random.below(3) }] }),
+      () => ({ activeDeadlineSeconds: 1 }),
+    ),
+    (random) => annotate('controller.kubernetes.io/pod-deletion-cost', random.between(-1, 1)),
+  ],
+  Deployment: inSpec(rollOut, rollOut, scale, scale, (random) => ({ paused: random.chance(0.5) })),
+  ReplicaSet: inSpec(scale, scale, slowly),
+  StatefulSet: inSpec(rollOut, scale),
+  DaemonSet: inSpec(rollOut),
+  Job: inSpec(
+    (random) => ({ suspend: random.chance(0.5) }),
+    (random) => ({ parallelism: random.below(4) }),
+  ),
+  CronJob: inSpec((random) => ({ schedule: anySchedule(random) })),
+  ReplicationController: inSpec(scale, scale, (random) => {
+    const labels = anyLabels(random)
+    return { selector: labels, template: { metadata: { labels } } }
+  }),
+  ResourceSlice: inSpec(anyDevices),
   Service: inSpec(
     ...Array.from({ length: 8 }, () => reselect),
     () => ({ selector: null }),

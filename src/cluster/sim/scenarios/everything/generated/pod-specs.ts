@@ -43,8 +43,7 @@ const passing = (random: Random): object =>
   probe(random, random.pick([exec('true'), { tcpSocket: { port: 80 } }, { httpGet: { port: 80 } }]))
 const hook = (handler: object): object => ({ exec: null, sleep: null, ...handler })
 
-/** The ways in which a bare pod's containers can end, fail or wait. */
-const troubles: readonly Edit[] = [
+const failures: readonly Edit[] = [
   (random) => podSpec(anyExit(random)),
   (random) => podSpec(anyExit(random)),
   (random) => podSpec({ [random.pick(['livenessProbe', 'startupProbe'])]: probe(random, exec('false')) }),
@@ -57,10 +56,14 @@ const troubles: readonly Edit[] = [
   },
 ]
 
-export function barePodSpec(random: Random): object {
-  if (random.chance(0.55)) return { ...podSpec(), ...(random.chance(0.2) && gated) }
-  return { ...random.pick(troubles)(random), restartPolicy: random.pick(['Never', 'Never', 'OnFailure', 'Always', 'Always']) }
-}
+/** The ways in which a bare pod's containers can end, fail or wait. */
+export const troubles: readonly Edit[] = [
+  () => gated,
+  ...failures.map(
+    (edit): Edit =>
+      (random) => ({ ...edit(random), restartPolicy: random.pick(['Never', 'Never', 'OnFailure', 'Always', 'Always']) }),
+  ),
+]
 
 export const anyImage: Edit = (random) => inContainer({ image: `busybox:${random.between(1, 3)}` })
 

@@ -9,6 +9,8 @@ interface Theme {
   readonly kinds: readonly api.ResourceType[]
   /** Whether its pods must run, which takes a scheduler and kubelets. */
   readonly needsNodes: boolean
+  /** Its steps roll out many pods, so a workload has fewer of them. */
+  readonly isCostly?: true
   /** It cordons and taints nodes, so nothing that expects its pods to run can share the cluster with it. */
   readonly isDisruptive?: true
 }
@@ -17,8 +19,8 @@ const { pods, deployments, replicaSets, statefulSets, daemonSets, jobs, services
 const storage = [claims, api.persistentVolumes, api.storageClasses]
 
 const table = {
-  workloads: { kinds: [deployments, deployments, replicaSets, api.replicationControllers, pods], needsNodes: true },
-  stateful: { kinds: [statefulSets, statefulSets, daemonSets, api.controllerRevisions, pods], needsNodes: true },
+  workloads: { kinds: [deployments, deployments, replicaSets, api.replicationControllers, pods], needsNodes: true, isCostly: true },
+  stateful: { kinds: [statefulSets, statefulSets, daemonSets, daemonSets, api.controllerRevisions, pods], needsNodes: true },
   batch: { kinds: [jobs, jobs, api.cronJobs, pods], needsNodes: true },
   services: { kinds: [services, services, services, services, pods, pods, api.endpoints, api.endpointSlices], needsNodes: true },
   volumes: { kinds: [...storage, claims, api.persistentVolumes], needsNodes: false },
@@ -26,6 +28,7 @@ const table = {
   limits: {
     kinds: [api.resourceQuotas, api.podDisruptionBudgets, api.namespaces, api.serviceAccounts, deployments, replicaSets, pods, pods],
     needsNodes: true,
+    isCostly: true,
   },
   scheduling: { kinds: [pods, pods, pods, replicaSets, priorityClasses, api.podDisruptionBudgets], needsNodes: true },
   devices: {

@@ -166,6 +166,7 @@ function* daemonSet(set: DaemonSet, cluster: History): Iterable<string> {
       [],
     ],
   })
+  if (pods.some((pod) => isPodTerminal(pod) && !isTerminating(pod))) yield 'keeps a pod that has ended'
   // As upstream, a NoSchedule taint leaves the counts as they are until the next reconcile.
   if (allowed.length > wanted.length) return
   // So does its removal, if a finalizer holds an ended pod on the node (syncNodeUpdate in daemon_controller.go).
