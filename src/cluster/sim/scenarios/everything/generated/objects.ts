@@ -61,9 +61,13 @@ const anyDevices: Edit = (random) => ({
   })),
 })
 
-const anyQuota: Edit = (random) => {
-  const counted = ['pods', 'pods', 'count/replicasets.apps', 'services', 'persistentvolumeclaims', 'count/jobs.batch', 'requests.cpu']
-  return { spec: { hard: { [random.pick(counted)]: String(random.below(5)) } } }
+const counted = ['pods', 'pods', 'count/replicasets.apps', 'services', 'persistentvolumeclaims', 'count/jobs.batch', 'requests.cpu']
+const anyQuota: Edit = (random) => ({ spec: { hard: { [random.pick(counted)]: String(random.below(5)) } } })
+
+/** Scopes apply only to pods. */
+const scopedQuota: Edit = (random) => {
+  const hard = { ...Object.fromEntries(counted.map((name) => [name, null])), pods: String(random.below(5)) }
+  return { spec: { hard, scopes: [random.pick(['BestEffort', 'NotBestEffort', 'NotTerminating'])] } }
 }
 
 const anySubsets: Edit = (random) => ({
@@ -258,7 +262,7 @@ export const kindEdits: Readonly<Record<string, readonly Edit[]>> = {
     () => ({ claimRef: null }),
   ),
   StorageClass: [(random) => annotate('storageclass.kubernetes.io/is-default-class', random.chance(0.7))],
-  ResourceQuota: [anyQuota, ...inSpec((random) => ({ scopes: [random.pick(['BestEffort', 'NotBestEffort', 'NotTerminating'])] }))],
+  ResourceQuota: [anyQuota, anyQuota, scopedQuota],
   PodDisruptionBudget: inSpec((random) => ({ minAvailable: anyAmount(random), maxUnavailable: null })),
   Node: [
     ...inSpec(
