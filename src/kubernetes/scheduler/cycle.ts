@@ -193,14 +193,14 @@ function noNodes(framework: Framework): Failure {
   return { type: 'unschedulable', message: 'no nodes available to schedule pods', rejectors, pending: new Set(), nominatedNode: '' }
 }
 
-function fitFailure(evidence: Evidence, { status, nominatedNode }: PostFilterResult): Failure {
+function fitFailure(evidence: Evidence, { status, nominatedNode, rejectors: ofPreemption }: PostFilterResult): Failure {
   const { diagnosis } = evidence
   diagnosis.postFilterMessage = messageOfStatus(status)
   const { rejectors, pending } = diagnosis
   return {
     type: 'unschedulable',
     message: diagnosis.message(),
-    rejectors,
+    rejectors: ofPreemption?.size ? new Set([...rejectors, ...ofPreemption]) : rejectors,
     pending,
     evidence,
     ...(nominatedNode === undefined ? {} : { nominatedNode }),

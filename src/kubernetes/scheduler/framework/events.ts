@@ -35,6 +35,7 @@ export type PodAction =
   | 'Delete'
   | 'UpdateLabel'
   | 'UpdateScaleDown'
+  | 'UpdateTerminating'
   | 'UpdateGatesEliminated'
   | 'UpdateToleration'
   | 'UpdateGeneratedResourceClaim'
@@ -57,6 +58,7 @@ export function nodeChanges(old: Node, node: Node): NodeAction[] {
 export function podChanges(old: Pod, pod: Pod): PodAction[] {
   const changes: PodAction[] = []
   if (differ(old.metadata.labels, pod.metadata.labels)) changes.push('UpdateLabel')
+  if (!old.metadata.deletionTimestamp && pod.metadata.deletionTimestamp) changes.push('UpdateTerminating')
   const before = podRequests(old)
   for (const [name, amount] of podRequests(pod)) if (amount < (before.get(name) ?? 0)) before.set('', 1)
   if (before.get('') === 1) changes.push('UpdateScaleDown')

@@ -102,6 +102,8 @@ export interface PostFilterResult {
   readonly status: Status
   /** '' clears the nomination, and undefined keeps it. */
   readonly nominatedNode?: string
+  /** The plugins that rejected the pod even without the victims. Their events requeue it too. */
+  readonly rejectors?: ReadonlySet<string>
 }
 
 export interface NodeScore {

@@ -203,10 +203,7 @@ export class Framework {
       pushAll(reasons, one.status.reasons)
       if (one.nominatedNode !== undefined) result ??= one
     }
-    return {
-      status: { code: 'Unschedulable', reasons },
-      ...(result?.nominatedNode === undefined ? {} : { nominatedNode: result.nominatedNode }),
-    }
+    return { ...result, status: { code: 'Unschedulable', reasons } }
   }
 
   /** Runs PreScore and Score, and sums the weighted scores of each node. Any status but success is a plugin error. */

@@ -45,7 +45,7 @@ export const defaultPreemption: PluginFactory = (handle) => {
       if (ineligible !== undefined) return { status: prefixed(unschedulable(ineligible)) }
       const { candidates, diagnosis } = findCandidates(handle, state, newest, statuses)
       const best = pickCandidate(state.read(candidateReview)?.(candidates) ?? candidates, handle.clock.now())
-      if (!best) return { status: prefixed(unschedulable(diagnosis.message())), nominatedNode: '' }
+      if (!best) return { status: prefixed(unschedulable(diagnosis.message())), nominatedNode: '', rejectors: diagnosis.rejectors }
       const { uid, key, priority } = newest
       executor.start({ type: 'pod', object: newest.pod, uid, key, priority, pods: [newest] }, best.victims, best.node)
       return { status: success, nominatedNode: best.node }

@@ -53,7 +53,11 @@ export const topologySpread: PluginFactory = (handle) => {
   const plugin: Plugin = {
     name: 'PodTopologySpread',
     events: [
-      { type: 'AssignedPod', actions: ['Add', 'UpdateLabel', 'Delete'], hint: (pod, event) => podMayHelp(handle, pod, event) },
+      {
+        type: 'AssignedPod',
+        actions: ['Add', 'UpdateLabel', 'UpdateTerminating', 'Delete'],
+        hint: (pod, event) => podMayHelp(handle, pod, event),
+      },
       { type: 'UnscheduledPod', actions: ['UpdateLabel', 'UpdateToleration'] },
       { type: 'Node', actions: ['Add', 'Delete', 'UpdateLabel', 'UpdateTaint'], hint: (pod, event) => nodeMayHelp(handle, pod, event) },
     ],
@@ -186,7 +190,7 @@ function shift(spreads: readonly Spread[] | undefined, pod: PodInfo, other: PodI
   }
 }
 
-/** The queueing hint for pod events: a pod started or stopped matching a constraint. */
+/** The queueing hint for pod events: a pod started or stopped matching a constraint, or one that matches began to terminate. */
 function podMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean {
   if (event.type !== 'AssignedPod') return false
   const other = event.pod ?? event.old
@@ -194,11 +198,11 @@ function podMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean 
   return constraintsOf(handle, pod, 'DoNotSchedule').some(({ query }) => {
     const was = event.old && matchesLabels(query, event.old.metadata.labels)
     const is = event.pod && matchesLabels(query, event.pod.metadata.labels)
-    return (was ?? false) !== (is ?? false)
+    return event.action === 'UpdateTerminating' ? is : (was ?? false) !== (is ?? false)
   })
 }
 
-/** The queueing hint for node events: a node with the topology keys was added or deleted, or changed its domain or taints. */
+/** The queueing hint for node events: a node with the topology keys was added or deleted, or changed its domain, its taints or whether it counts. */
 function nodeMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean {
   if (event.type !== 'Node') return false
   const constraints = constraintsOf(handle, pod, 'DoNotSchedule')
@@ -206,7 +210,8 @@ function nodeMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean
   const now = event.node?.metadata.labels ?? {}
   const hadKeys = event.old !== undefined && hasKeys(old, constraints)
   const hasAllKeys = event.node !== undefined && hasKeys(now, constraints)
-  if (event.old && event.node)
-    return event.action === 'UpdateTaint' || hadKeys !== hasAllKeys || (hasAllKeys && constraints.some(({ key }) => old[key] !== now[key]))
-  return hadKeys || hasAllKeys
+  const { old: before, node } = event
+  if (!before || !node) return hadKeys || hasAllKeys
+  const isChanged = (one: Constraint): boolean => old[one.key] !== now[one.key] || includes(one, pod, before) !== includes(one, pod, node)
+  return event.action === 'UpdateTaint' || hadKeys !== hasAllKeys || (hasAllKeys && constraints.some(isChanged))
 }
