@@ -175,7 +175,8 @@ class Kubelet {
       hostPorts: createHostPorts({ context, node: config.node, nodeIp, forwarder, prober, recorder }),
       retainedLogs: config.retainsLogs ? new RetainedLogs({ context, config, runtime, volumes }) : undefined,
       certificates: createPodCertificates({ context, client, objects, recorder, node, config, createKey: ports.createPodKey ?? noKeys }),
-      admitResize: async (state) => this.#manager?.admitResize(state),
+      // Until the first list has been handled, the node's other pods have no workers, and their room would look free.
+      admitResize: (state) => this.#podInformer.synced().then(() => this.#manager?.admitResize(state)),
       runtimeInfo: async () => this.#registration.runtimeInfo() ?? runtime.info(),
       apiPod: (pod) => this.#staticPods?.mirrorOf(pod.metadata.uid ?? '') ?? pod,
       services: () => this.#serviceInformer?.cache.list() ?? [],

@@ -5,6 +5,7 @@
 
 import { grouped } from '../../../base/lists.js'
 import { findNamed } from '../../../base/memo.js'
+import { findCondition } from '../../api/meta/conditions.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import { parseTime } from '../../api/meta/time.js'
 import { isTerminalPhase } from '../../api/pods/phase.js'
@@ -54,7 +55,12 @@ export function adopt(state: PodState, found: RuntimeState, addresses: AddressPo
   const own = found.containers.filter(({ podUid }) => podUid === uid)
   // The status of a container that has exited keeps the resources of its run, also after a resize has been admitted.
   const isObserved = status?.observedGeneration === (pod.metadata.generation ?? 0) && !pod.metadata.deletionTimestamp
-  const isAdmitted = isObserved && !terminal && !status?.conditions?.some(({ type }) => type === 'PodResizePending')
+  const pending = findCondition(status?.conditions, 'PodResizePending')
+  const isAdmitted = isObserved && !terminal && !pending
+  if (isObserved && (pending?.reason === 'Deferred' || pending?.reason === 'Infeasible')) {
+    const refusal = { reason: pending.reason, message: pending.message ?? '' } as const
+    state.resize = { generation: pod.metadata.generation ?? 0, refusal, retryAt: 0, isAdmitting: false }
+  }
   const runsByName = grouped(own, ({ name }) => name)
   for (const record of state.containers) {
     const runs = (runsByName.get(record.name) ?? []).sort((a, b) => a.attempt - b.attempt)
