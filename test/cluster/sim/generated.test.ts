@@ -31,8 +31,8 @@ t.setTimeout(timeout)
 const seeds = Array.from({ length: 10 }, (_, i) => String(i + 1))
 
 /** Resolves with the message of the run, which is empty if it passed. */
-async function withUser(work: (user: User) => Promise<void>): Promise<string> {
-  const { message } = await simulate({ seed: '1', turn: nextTurn, nodes: 1, replicas: 1, prefills: true }, async (sim) => {
+async function withUser(work: (user: User) => Promise<void>, nodes = 1): Promise<string> {
+  const { message } = await simulate({ seed: '1', turn: nextTurn, nodes, replicas: 1, prefills: true }, async (sim) => {
     await sim.settled()
     await work(new User(sim, Promise.resolve()))
   })
@@ -207,6 +207,75 @@ t.test('a restarted kubelet keeps the admitted resize of a container that has ex
     t.same(await sim.client.get(api.pods, 'a', { namespace: 'default' }), before)
   })
   t.equal(message, '')
+})
+
+t.test('a restarted kubelet still defers a resize that does not fit beside a later pod', async (t) => {
+  const message = await withUser(async (user) => {
+    const { sim } = user
+    const requesting = (memory: string) => ({ containers: [{ ...template('a').spec.containers[0], resources: { requests: { memory } } }] })
+    for (const name of ['a', 'b']) await user.create(api.pods, name, { spec: template(name, requesting('3Gi')).spec })
+    await sim.settled()
+    await sim.client.patch(api.pods, 'a', 'strategic', { spec: requesting('31Gi') }, { namespace: 'default', subresource: 'resize' })
+    await sim.settled()
+    const before = await sim.client.get(api.pods, 'a', { namespace: 'default' })
+    await sim.supervisor.restart('kubelet-node-1')
+    await sleep(sim.context.clock, 3_000)
+    t.equal(before.status?.conditions?.find(({ type }) => type === 'PodResizePending')?.reason, 'Deferred')
+    t.same(await sim.client.get(api.pods, 'a', { namespace: 'default' }), before)
+  })
+  t.equal(message, '')
+})
+
+t.test('an unschedulable pod is retried when a change lets it preempt or spread', async (t) => {
+  const hostname = 'kubernetes.io/hostname'
+  const container = template('a').spec.containers[0]
+  const isBoundSoon = async ({ sim }: User, change: () => Promise<void>): Promise<boolean[]> => {
+    const isBound = async (): Promise<boolean> => {
+      await sleep(sim.context.clock, 15_000)
+      return (await sim.client.get(api.pods, 'waiting', { namespace: 'default' })).spec?.nodeName !== undefined
+    }
+    const before = await isBound()
+    await change()
+    return [before, await isBound()]
+  }
+  const preempting = await withUser(async (user) => {
+    const [port, cpu] = [{ ports: [{ containerPort: 80, hostPort: 80 }] }, { resources: { requests: { cpu: '5' } } }]
+    const create = (name: string, more: object, priorityClassName?: string) =>
+      user.create(api.pods, name, { spec: template(name, { priorityClassName, containers: [{ ...container, ...more }] }).spec })
+    await create('victim', port)
+    await create('large', cpu, 'system-cluster-critical')
+    await user.sim.settled()
+    await create('waiting', { ...port, ...cpu }, 'system-cluster-critical')
+    t.same(await isBoundSoon(user, () => user.delete(api.pods, 'large')), [false, true], 'what blocked its preemption is gone')
+  })
+  const spreading = (what: string, change: (user: User) => Promise<void>) =>
+    withUser(async (user) => {
+      const metadata = { labels: { app: 'a' }, finalizers: ['example.com/hold'] }
+      await user.patch(api.nodes, 'node-2', { spec: { unschedulable: true } })
+      const stuck = { lifecycle: { preStop: { sleep: { seconds: 100 } } } }
+      await user.create(
+        api.pods,
+        'first',
+        { spec: { terminationGracePeriodSeconds: 100, containers: [{ ...container, ...stuck }] } },
+        metadata,
+      )
+      await user.sim.settled()
+      const constraint = {
+        maxSkew: 1,
+        topologyKey: hostname,
+        whenUnsatisfiable: 'DoNotSchedule',
+        labelSelector: { matchLabels: metadata.labels },
+      }
+      const nodeSelectorTerms = [{ matchExpressions: [{ key: 'retired', operator: 'DoesNotExist' }] }]
+      const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } }
+      await user.create(api.pods, 'waiting', { spec: template('a', { affinity, topologySpreadConstraints: [constraint] }).spec }, metadata)
+      t.same(await isBoundSoon(user, () => change(user)), [false, true], what)
+    }, 2)
+  const terminating = await spreading('a counted pod terminates', (user) => user.delete(api.pods, 'first'))
+  const retired = await spreading('the empty node no longer counts', (user) =>
+    user.patch(api.nodes, 'node-2', { metadata: { labels: { retired: 'yes' } } }),
+  )
+  t.same([preempting, terminating, retired], ['', '', ''])
 })
 
 t.test('a killed kubelet restarts no container', async (t) => {

@@ -2,8 +2,8 @@
 import { conditionIs, findCondition } from '../../../../../kubernetes/api/meta/conditions.js'
 import { controllerOf } from '../../../../../kubernetes/api/meta/owner-references.js'
 import { isPodTerminal } from '../../../../../kubernetes/api/pods/phase.js'
-import { NodeInfo } from '../../../../../kubernetes/api/scheduling/node-info.js'
 import { podInfoOf } from '../../../../../kubernetes/api/scheduling/pod-info.js'
+import { addResources, resourcesOf } from '../../../../../kubernetes/api/scheduling/resources.js'
 import type { Job } from '../../../../../kubernetes/api/types/batch-v1.js'
 import type { Lease } from '../../../../../kubernetes/api/types/coordination-v1.js'
 import type { Container, ContainerStatus, Node, Pod, VolumeProjection } from '../../../../../kubernetes/api/types/core-v1.js'
@@ -11,7 +11,7 @@ import { isReady } from '../pods.js'
 import { hasDevices } from './devices.js'
 import type { History } from './history.js'
 import { hasUsableClaims } from './pods.js'
-import { differences, isFinished, type Rules } from './rule.js'
+import { differences, isFinished, isTerminating, type Rules } from './rule.js'
 import { containersOf, type Fate, fails, fateOf, isInit, isRestarted, isSidecar, scriptedCode, statusOf } from './scripts.js'
 
 /** A kubelet renews its Lease every 10 s. */
@@ -65,10 +65,12 @@ function* resize(pod: Pod, node: Node, cluster: History): Iterable<string> {
   if (findCondition(pod.status?.conditions, 'PodResizeInProgress')) yield 'has not finished its resize'
   const reason = findCondition(pod.status?.conditions, 'PodResizePending')?.reason
   if (!reason) return
-  const placed = cluster.all<Pod>('Pod').filter((one) => one.spec?.nodeName === pod.spec?.nodeName && !isPodTerminal(one))
-  const { requested, allocatable } = new NodeInfo(node, (reason === 'Deferred' ? placed : [{ ...pod, status: {} }]).map(podInfoOf))
-  if ([...requested].every(([name, amount]) => amount <= (allocatable.get(name) ?? amount)))
-    yield `has a resize that is ${reason}, but fits`
+  const isNeighbour = (other: Pod): boolean => other !== pod && other.spec?.nodeName === pod.spec?.nodeName && !isPodTerminal(other)
+  const needed = new Map(podInfoOf({ ...pod, status: {} }).requests)
+  for (const other of reason === 'Deferred' ? cluster.all<Pod>('Pod').filter(isNeighbour) : [])
+    addResources(needed, other.status?.allocatedResources ? resourcesOf(other.status.allocatedResources) : podInfoOf(other).requests)
+  const allocatable = resourcesOf(node.status?.allocatable)
+  if ([...needed].every(([name, amount]) => amount <= (allocatable.get(name) ?? amount))) yield `has a resize that is ${reason}, but fits`
 }
 
 function* pod(owner: Pod, cluster: History): Iterable<string> {
@@ -101,6 +103,11 @@ function* pod(owner: Pod, cluster: History): Iterable<string> {
 }
 
 function* node({ metadata: { name, uid, labels }, status = {} }: Node, cluster: History): Iterable<string> {
+  const placed = cluster.all<Pod>('Pod').filter((one) => one.spec?.nodeName === name && !isPodTerminal(one) && !isTerminating(one))
+  const allocated = new Map<string, number>()
+  for (const one of placed.filter((each) => cluster.isCalm(each))) addResources(allocated, resourcesOf(one.status?.allocatedResources))
+  for (const [resource, most] of resourcesOf(status.allocatable))
+    if ((allocated.get(resource) ?? 0) > most) yield `has admitted too much ${resource}`
   const lease = cluster.get<Lease>('coordination.k8s.io/Lease', 'kube-node-lease', name)
   const trueConditions = status.conditions?.filter((one) => one.status !== 'False').map((one) => `${one.type}=${one.status}`)
   yield* differences({

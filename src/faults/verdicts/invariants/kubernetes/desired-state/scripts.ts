@@ -51,5 +51,8 @@ export function fateOf(pod: Pod, container: Container): Fate {
   return isRestarted(pod, container, code) ? 'loops' : 'ends'
 }
 
-/** Whether the pod keeps its kubelet busy for as long as it lives. */
-export const isRestless = (pod: Pod): boolean => containersOf(pod).some((one) => ['loops', 'waits'].includes(fateOf(pod, one)))
+/** Whether the pod keeps its kubelet retrying: a restart, a pull or a deferred resize. */
+export function isRestless(pod: Pod): boolean {
+  const isDeferred = pod.status?.conditions?.some(({ reason }) => reason === 'Deferred') ?? false
+  return isDeferred || containersOf(pod).some((one) => ['loops', 'waits'].includes(fateOf(pod, one)))
+}
