@@ -105,6 +105,8 @@ export interface ComponentSettings {
   readonly hasProxies: boolean
   readonly hasDns: boolean
   readonly controllersOff: readonly string[]
+  /** The volume binder acts as it does for real pods, whatever the runtime. For a simulation without nodes. */
+  readonly hasRealBinder?: boolean
   /** Passed to every controller. */
   readonly controllerSettings: {
     readonly rootCa?: string

@@ -50,7 +50,7 @@ async function problemOf(run: Run): Promise<string | undefined> {
   const balancer = await create({ type: 'LoadBalancer', allocateLoadBalancerNodePorts: false })
   if (typeof balancer !== 'object' || balancer.ports?.[0]?.nodePort)
     return `a Service that wants no node port got ${JSON.stringify(balancer)}`
-  if (shape.settings.apiServer?.secondaryServiceCidr !== `${small.prefix}/123`) return undefined
+  if (!shape.settings.apiServer?.secondaryServiceCidr) return undefined
 
   const next = async (): Promise<string> => {
     const result = await create({ ipFamilies: ['IPv6'] })

@@ -37,6 +37,8 @@ export interface Shape {
    */
   readonly membership: 'fixed' | 'raft' | 'operator' | 'lost-disk'
   readonly rewind: 'none' | 'reset' | 'restore'
+  /** Whether the run begins with the lives of claims (volumes/). They vary little, so every third slice of volumes has them. */
+  readonly hasVolumeLives: boolean
   /** Whether the run ends by breaking a minority of the replicas for good, and checks that the others serve (MajorityServes). */
   readonly breaksMinority: boolean
 }
@@ -92,12 +94,12 @@ export function shapeOf(seed: string): Shape {
     apiServers,
     spreadsApiServers: true,
     prefills: slice !== undefined || random.chance(0.8),
-    components: slice ? componentsOf(slice) : controllerComponents(),
+    components: { ...(slice ? componentsOf(slice) : controllerComponents()), hasRealBinder: !hasKubelets },
     apiServer: {
       compactionMs: random.pick([500, 2_000, usualCompactionMs]),
       ...(isOfControllers && random.chance(0.8) && plainApiServer),
       ...(random.chance(0.5) && { cacheHistory: tinyHistory }),
-      ...(random.chance(0.5) && { secondaryServiceCidr: 'fd00:10:96::/112' }),
+      ...(random.chance(0.5) && { secondaryServiceCidr: 'fd00:10:96::/123' }),
     },
   }
   return {
@@ -118,6 +120,7 @@ export function shapeOf(seed: string): Shape {
     restartsControllers: hasControllers && random.chance(0.6),
     membership: mayChangeMembers ? random.pick(['fixed', 'fixed', isStoreOnly ? 'raft' : 'fixed', 'operator', 'lost-disk']) : 'fixed',
     rewind: (kind === 'cluster' && rewinds[turn % rewinds.length]) || 'none',
+    hasVolumeLives: slice?.themes.includes('volumes') === true && Math.floor(turn / slices.length) % 3 === 0,
     breaksMinority: replicas > 1 && random.chance(isStoreOnly ? 0.6 : 0.3),
   }
 }
