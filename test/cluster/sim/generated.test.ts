@@ -107,6 +107,24 @@ t.test('a claim takes back a volume whose claimRef has been given another name',
   t.equal(message, '')
 })
 
+t.test('a claim stops waiting for its consumer when its class is deleted', async (t) => {
+  const common = { storageClassName: 'late', accessModes: ['ReadWriteOnce'] }
+  const size = { storage: '1Gi' }
+  const message = await withUser(async (user) => {
+    const { client } = user.sim
+    await user.create(api.storageClasses, 'late', { provisioner: 'disks.example.com', volumeBindingMode: 'WaitForFirstConsumer' })
+    await user.create(api.persistentVolumes, 'v', { spec: { ...common, capacity: size, hostPath: { path: '/data' } } })
+    await user.sim.settled()
+    const annotations = { 'volume.kubernetes.io/selected-node': 'node-1' }
+    await user.create(api.persistentVolumeClaims, 'c', { spec: { ...common, resources: { requests: size } } }, { annotations })
+    await user.sim.settled()
+    await user.delete(api.storageClasses, 'late')
+    await user.sim.settled()
+    t.equal((await client.get(api.persistentVolumeClaims, 'c', { namespace: 'default' })).status?.phase, 'Bound')
+  })
+  t.equal(message, '')
+})
+
 t.test('a restarted kubelet leaves the status of an ended pod as it is', async (t) => {
   const message = await withUser(async (user) => {
     const { sim } = user

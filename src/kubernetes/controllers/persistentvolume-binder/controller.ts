@@ -65,7 +65,7 @@ export const persistentVolumeBinderController: Controller = {
       },
       delete: enqueueClaimsOf,
     })
-    classes.addHandler({ add: enqueueWaiting, update: enqueueWaiting })
+    classes.addHandler({ add: enqueueWaiting, update: enqueueWaiting, delete: enqueueWaiting })
     return async (key, kit) => {
       const [kind, name = ''] = key.split(' ')
       const claim = kind === 'claim' ? claims.cache.get(name) : undefined
