@@ -37,6 +37,7 @@ import { withSharedWatches } from './shortcuts/shared-watches.js'
 import type { Surroundings } from './surroundings.js'
 import type { Timeline } from './timeline.js'
 import type { TreeOptions } from './tree.js'
+import { type SimFolders, volumeFoldersIn } from './volume-folders.js'
 
 /** The actor that sends the scenario's requests and runs its checks. */
 export const scenarioActorName = 'cluster'
@@ -49,6 +50,7 @@ export interface SimulatedPorts {
   disk(name: string): SimDisk
   /** Returns a node's sandboxes, containers and logs, if its kubelet has ever run. */
   machineOf(node: string): SimulatedMachine | undefined
+  readonly volumeFolders: SimFolders
   /** Ends a stopped node's containers. */
   endContainers(node: string): void
   /** Exposes the Raft state of the store replicas. */
@@ -93,7 +95,9 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
   /** Counts API server starts. Each start gets its own random stream, so that nonces do not repeat. */
   let servers = 0
   const kubelets = new Set<string>()
+  const volumeFolders: SimFolders = new Map()
   const controllerPorts = {
+    volumeFolders: volumeFoldersIn(volumeFolders),
     crypto: async () => controllerCrypto,
     ...(isLean && { isKubeletRunning: (node: string) => kubelets.has(node) }),
   }
@@ -146,6 +150,7 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
   }
   return {
     disk,
+    volumeFolders,
     machineOf: (node) => machines.get(node)?.machine,
     endContainers: (node) => powerOffMachine(machine(node).machine, timeline.clock.now()),
     raft,

@@ -89,6 +89,8 @@ export interface ScenarioContext extends OwnScenarioContext {
   recordFault(actor: string, detail: string): void
   /** @internal Returns a node's sandboxes, containers and logs. */
   readonly machineOf: SimulatedPorts['machineOf']
+  /** @internal The folders of provisioned volumes. */
+  readonly volumeFolders: SimulatedPorts['volumeFolders']
   /** Observes the replicas' Raft state and proposes membership changes. */
   readonly raft: Pick<RaftInspector, 'onView' | 'change'>
   /** The replicas' disks and commits. */
@@ -169,6 +171,7 @@ export async function createScenarioContext(
         why(client, object, { ...options, ...limit, awaits: true }),
       ),
     causes: ports.causes,
+    volumeFolders: ports.volumeFolders,
     rarePaths: ports.rarePaths,
     supervisor,
     until,

@@ -32,6 +32,7 @@ import { prepareRewind } from './everything/rewinds.js'
 import { type Run, untilViolation } from './everything/run.js'
 import { shapeOf, usualCompactionMs } from './everything/shape.js'
 import { StoreClients } from './everything/store-clients.js'
+import { playVolumeLives } from './everything/volumes/run.js'
 import { deploy, deploymentName, prepareSlice, runWorkloads, scale } from './everything/workloads.js'
 import { clusterMustServe } from './liveness/cluster.js'
 import { pickMinority } from './liveness/minority.js'
@@ -102,6 +103,7 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
   const { sim, options, shape, log } = run
   const { slice } = shape
   await (slice ? prepareSlice(sim) : deploy(sim))
+  if (shape.hasVolumeLives) await playVolumeLives(run, options.seed)
   const switchOnRarePaths = prepareRarePaths(run, plan)
   const sendRequests = await prepareRequests(run, plan)
   const rewind = await prepareRewind(run, onRestore)

@@ -77,7 +77,6 @@ export interface VolumeFolders {
 export interface ControllerPorts {
   /** Loads the cryptography driver on first use. */
   readonly crypto?: () => Promise<ControllerCrypto>
-  /** Absent in the simulator, whose volumes have no files. */
   readonly volumeFolders?: VolumeFolders | undefined
   /** Stands in for the heartbeats of kubelets that send none. */
   readonly isKubeletRunning?: ((node: string) => boolean) | undefined

@@ -21,7 +21,7 @@ export const commitLogInvariants = [
   },
   {
     name: 'AllocationsMatchServices',
-    description: 'A cluster address or a node port is reserved if and only if exactly one Service uses it.',
+    description: 'A cluster address or a node port is reserved for a Service if and only if that Service alone uses it.',
     source: 'Kubernetes docs, "Service ClusterIP allocation"',
   },
   {
