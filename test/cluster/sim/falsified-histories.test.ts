@@ -159,6 +159,11 @@ const cases: readonly (readonly [which: RegExp, falsify: Parameters<typeof findi
   [/^ControllerRevision/, setting('revision', 1), /old revision with the highest number/],
   [/^ReplicaSet/, setting('spec.minReadySeconds', 9), /ready for long enough/],
   [/^Deployment/, setting('status.conditions.Progressing.reason', 'Other'), /should be NewReplicaSetAvailable/],
+  [
+    /^Deployment/,
+    (one) => one.status?.availableReplicas && setting('status.conditions.Progressing.reason', 'ProgressDeadlineExceeded')(one),
+    /has timed out \d s after/,
+  ],
   [/^PodDisruptionBudget/, setting('status.expectedPods', 2), /expectedPods is 2, but should be 1/],
   [/^ResourceQuota/, setting('status.used.pods', '1'), /counts 1 pods, but its namespace has 8/],
   [/^Event indexed\./, setting('reason', 'Other'), /has no Event Completed/],

@@ -65,6 +65,7 @@ class Drawing {
       this.#handOver(target, random.pick(siblings), action, move)
     else while (random.chance(0.25)) this.#add(this.#anyTarget(resource), move(), this.#atOnce())
     if (random.chance(0.8)) this.#followSelector()
+    if (action.verb === 'patch') this.#missStart(target)
   }
 
   /** Picks each of the items once before it picks any again, because a workload is too short to leave that to chance. */
@@ -125,8 +126,13 @@ class Drawing {
     const unused = targets.find((target) => !this.#created.some((other) => isSameTarget(other, target)))
     const target = unused ?? this.#random.pick(targets)
     this.#add(target, this.#creation(target), timing)
-    if (resource.kind === 'CronJob') this.#add(target, this.#subresourceMove(resource)(), { after: 'responses', delayMs: 0 })
-    else if (resource === pods && timing.after === 'rest') this.#add(target, this.#anyMove(pods)(), timing)
+    this.#missStart(target)
+    if (resource === pods && timing.after === 'rest') this.#add(target, this.#anyMove(pods)(), timing)
+  }
+
+  /** Makes a CronJob start a Job now. */
+  #missStart(target: Target): void {
+    if (target.resource.kind === 'CronJob') this.#add(target, this.#subresourceMove(target.resource)(), { after: 'responses', delayMs: 0 })
   }
 
   #anyEdit(resource: ResourceType, which: 'ofNew' | 'ofExisting'): Edit {

@@ -193,6 +193,7 @@ export const policies: Readonly<Record<string, readonly Edit[]>> = {
   ),
   Job: inSpec(
     () => ({ suspend: true }),
+    () => ({ podReplacementPolicy: 'Failed', template: { spec: podSpec() } }),
     (random) => ({ activeDeadlineSeconds: random.between(1, 2) }),
     (random) => ({
       completionMode: 'Indexed',
@@ -237,7 +238,7 @@ export const kindEdits: Readonly<Record<string, readonly Edit[]>> = {
     (random) => ({ suspend: random.chance(0.5) }),
     (random) => ({ parallelism: random.below(4) }),
   ),
-  CronJob: inSpec((random) => ({ schedule: anySchedule(random) })),
+  CronJob: inSpec((random) => ({ schedule: anySchedule(random), suspend: false })),
   ReplicationController: inSpec(scale, scale, (random) => {
     const labels = anyLabels(random)
     return { selector: labels, template: { metadata: { labels } } }

@@ -235,6 +235,14 @@ export function* earlyAvailability(set: ReplicaSet & DaemonSet, before: ReplicaS
   if (countOf(set) > available) yield `counts ${countOf(set)} available pods, but only ${available} have been ready for long enough`
 }
 
+/** Checks a write of a Deployment: it times out only when it has made no progress for progressDeadlineSeconds. */
+export function* earlyTimeOut(owner: Deployment, before: Deployment): Iterable<string> {
+  const [was, is] = [before, owner].map(({ status }) => findCondition(status?.conditions, 'Progressing'))
+  if (is?.reason !== 'ProgressDeadlineExceeded' || was?.reason === is.reason) return
+  const seconds = (Date.parse(is.lastUpdateTime ?? '') - Date.parse(was?.lastUpdateTime ?? '')) / 1000
+  if (!(seconds >= (owner.spec?.progressDeadlineSeconds ?? 600))) yield `has timed out ${seconds} s after its last progress`
+}
+
 const countedKinds: Readonly<Record<string, string>> = {
   pods: 'Pod',
   services: 'Service',

@@ -1,4 +1,5 @@
 /** The rules that are checked on each write, because the final state cannot show what they forbid. */
+import type { Deployment } from '../../../../../kubernetes/api/types/apps-v1.js'
 import type { Job } from '../../../../../kubernetes/api/types/batch-v1.js'
 import type { Node, Pod } from '../../../../../kubernetes/api/types/core-v1.js'
 import type { ResourceClaim } from '../../../../../kubernetes/api/types/resource-v1.js'
@@ -12,7 +13,7 @@ import { wrongCounts } from './jobs.js'
 import { wrongOrigin } from './origins.js'
 import { wrongPlacement, wrongRemoval } from './placement.js'
 import { wrongStatus } from './pod-status.js'
-import { earlyAvailability, wrongUsage } from './workloads.js'
+import { earlyAvailability, earlyTimeOut, wrongUsage } from './workloads.js'
 
 function* podWrite(pod: Pod, before: Pod, cluster: History): Iterable<string> {
   const node = before.spec?.nodeName ? undefined : cluster.get<Node>('Node', undefined, pod.spec?.nodeName ?? '')
@@ -29,6 +30,7 @@ function problemsOf({ type, object, previous }: Write, cluster: History): Iterab
   if (object.kind === 'Pod') return podWrite(object as Pod, previous as Pod, cluster)
   if (object.kind === 'ResourceClaim')
     return wrongAllocation(object as unknown as ResourceClaim, previous as unknown as ResourceClaim, cluster)
+  if (object.kind === 'Deployment') return earlyTimeOut(object as Deployment, previous as Deployment)
   if (object.kind === 'ResourceQuota') return wrongUsage(object, previous, cluster)
   if (['ReplicaSet', 'StatefulSet', 'DaemonSet'].includes(object.kind)) return earlyAvailability(object, previous, cluster)
   return object.kind === 'Job' ? wrongCounts(object as Job, cluster) : []
