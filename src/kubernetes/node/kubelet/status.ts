@@ -150,8 +150,9 @@ function stateOf(state: PodState, record: ContainerRecord): ContainerState {
     }
   if (record.waiting && !(state.terminal && !state.terminal.reason))
     return { waiting: { reason: record.waiting.reason, ...(record.waiting.message ? { message: record.waiting.message } : {}) } }
-  // While the next run is starting, show the previous run's termination.
-  if (record.last && record.phase === 'starting') return { terminated: terminatedState(state, record.last) }
+  // While the next run is starting, show the previous run's termination. The API would take one that the policy does not restart as final.
+  const looksFinal = record.role === 'main' && !willRestart(state, { ...record, exit: record.last })
+  if (record.last && record.phase === 'starting' && !looksFinal) return { terminated: terminatedState(state, record.last) }
   // Init containers and sidecars come first.
   const hasInit = state.containers[0]?.role === 'init' || state.containers[0]?.role === 'sidecar'
   return { waiting: { reason: hasInit ? 'PodInitializing' : 'ContainerCreating' } }
