@@ -227,6 +227,42 @@ t.test('a restarted kubelet keeps the admitted resize of a container that has ex
   t.equal(message, '')
 })
 
+t.test('a container that the kubelet restarts after a clean exit is reported as running again under OnFailure', async (t) => {
+  const message = await withUser(async (user) => {
+    const { sim } = user
+    const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }]
+    const requesting = (memory: string) => ({
+      containers: [{ ...template('a').spec.containers[0], resizePolicy, resources: { requests: { memory } } }],
+    })
+    await user.create(api.pods, 'a', { spec: template('a', { restartPolicy: 'OnFailure', ...requesting('1Gi') }).spec })
+    await sim.settled()
+    await sim.client.patch(api.pods, 'a', 'strategic', { spec: requesting('2Gi') }, { namespace: 'default', subresource: 'resize' })
+    await sim.settled()
+    const { status } = await sim.client.get(api.pods, 'a', { namespace: 'default' })
+    t.match(status?.containerStatuses, [{ ready: true, restartCount: 1, lastState: { terminated: { exitCode: 0 } } }])
+  })
+  t.equal(message, '')
+})
+
+t.test('a budget reports the same pod without a scale after a restart', async (t) => {
+  const message = await withUser(async (user) => {
+    const { sim } = user
+    await user.create(api.podDisruptionBudgets, 'a', { spec: { selector: { matchLabels: { app: 'a' } }, maxUnavailable: 1 } })
+    for (const name of ['z', 'a']) {
+      const ownerReferences = [{ apiVersion: 'example.com/v1', kind: name.toUpperCase(), name, uid: name, controller: true }]
+      await user.create(api.pods, name, { spec: template('a').spec }, { labels: { app: 'a' }, ownerReferences })
+      await sim.settled()
+    }
+    const statusOf = async () => (await sim.client.get(api.podDisruptionBudgets, 'a', { namespace: 'default' })).status
+    const before = await statusOf()
+    await sim.supervisor.restart('disruption-controller')
+    await sim.settled()
+    t.equal(before?.conditions?.[0]?.reason, 'SyncFailed')
+    t.same(await statusOf(), before)
+  })
+  t.equal(message, '')
+})
+
 t.test('a restarted kubelet still defers a resize that does not fit beside a later pod', async (t) => {
   const message = await withUser(async (user) => {
     const { sim } = user

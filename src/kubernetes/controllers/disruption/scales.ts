@@ -51,7 +51,8 @@ function cachedScale(cached: CachedOwner, reference: OwnerReference, namespace: 
 /** Throws CodedError if a controller does not exist or has no scale subresource. */
 export async function scalesOf(client: Client, cached: CachedOwner, pods: readonly Pod[]): Promise<Scales> {
   const references = new Map<string, { reference: OwnerReference; pod: Pod }>()
-  for (const pod of pods) {
+  // The first error is written into the status, so it must not depend on the order of the cache.
+  for (const pod of pods.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))) {
     const reference = controllerOf(pod)
     if (reference && !references.has(reference.uid)) references.set(reference.uid, { reference, pod })
   }
