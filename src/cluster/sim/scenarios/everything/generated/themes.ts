@@ -11,7 +11,7 @@ interface Theme {
   readonly needsNodes: boolean
   /** Its steps roll out many pods, so a workload has fewer of them. */
   readonly isCostly?: true
-  /** It cordons and taints nodes, so nothing that expects its pods to run can share the cluster with it. */
+  /** It cordons and taints nodes, or takes any device, so nothing that expects its pods to run can share the cluster with it. */
   readonly isDisruptive?: true
 }
 
@@ -43,6 +43,7 @@ const table = {
       pods,
       pods,
     ],
+    isDisruptive: true,
     needsNodes: true,
   },
   nodes: { kinds: [api.nodes, api.nodes, daemonSets, replicaSets, pods, pods], needsNodes: true, isDisruptive: true },
