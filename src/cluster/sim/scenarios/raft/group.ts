@@ -378,6 +378,8 @@ export class RaftGroup {
     for (const [id, { match }] of state.progress) {
       const disk = this.members.get(id)?.disk
       if (!disk || disk.initialState().hardState.term > state.term) continue
+      // A new leader starts at its last index, which may not be durable yet. No count commits that entry of an earlier term.
+      if (id === member.id && state.log.term(match) !== state.term) continue
       const has = (disk.snapshot()?.index ?? 0) >= match || disk.lastIndex() >= match
       must(has, `leader ${member.id} has match ${match} for ${id}, whose disk ends at ${disk.lastIndex()}`)
     }
