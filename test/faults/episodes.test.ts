@@ -70,10 +70,10 @@ t.test('consecutive seeds take turns, and other seeds are spread over the same k
   const everyName = [...new Set(['store', 'cluster', ...slices.map(({ name }) => name)])].sort()
   const namesIn = (shapes) => [...new Set(shapes.map(nameOf))].sort()
   for (const first of [0, 7, 250]) {
-    const shapes = simulated.slice(first, first + 69).map(({ shape }) => shape)
+    const shapes = simulated.slice(first, first + 87).map(({ shape }) => shape)
     const counts = ['cluster', 'store', 'slice'].map((kind) => shapes.filter((shape) => shape.kind === kind).length)
     const rewinds = shapes.filter(({ kind }) => kind === 'cluster').map(({ rewind }) => rewind)
-    t.strictSame([counts, namesIn(shapes), new Set(rewinds).size], [[6, 36, 27], everyName, 3])
+    t.strictSame([counts, namesIn(shapes), new Set(rewinds).size], [[9, 30, 48], everyName, 3])
   }
   t.strictSame(namesIn(seeds.map((seed) => shapeOf(`text-${seed}`))), everyName)
   for (const seed of ['', '0', '-1', '1.5', '9'.repeat(30)]) t.ok(everyName.includes(nameOf(shapeOf(seed))), `seed "${seed}"`)

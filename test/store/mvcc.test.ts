@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
+import { NaiveStore } from '../../src/cluster/sim/scenarios/everything/administration/naive-store.js'
 import { ByteReader, ByteWriter } from '../../src/store/bytes.js'
 import { prefixEnd } from '../../src/store/client.js'
 import { type Command, decodeCommand, encodeCommand } from '../../src/store/command.js'
@@ -23,7 +24,6 @@ import type {
   TxnParams,
 } from '../../src/store/protocol.js'
 import { Slabs } from '../../src/store/slabs.js'
-import { NaiveStore } from '../support/naive-store.js'
 import { always, bytes, put } from '../support/store-harness.js'
 
 const seed = Number(process.env['TROUPE_SEED'] ?? 1)

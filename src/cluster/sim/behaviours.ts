@@ -44,6 +44,8 @@ export const scenarioActorName = 'cluster'
 
 const apiClients: readonly string[] = ['activator', 'controller', 'scheduler', 'kubelet']
 
+export type StoreService = Parameters<NonNullable<StorePorts['serveEtcd']>>[1]
+
 export interface SimulatedPorts {
   bind(spec: StartSpec): ActorBinding
   /** Returns a store replica's disk, for fault injection. */
@@ -51,6 +53,8 @@ export interface SimulatedPorts {
   /** Returns a node's sandboxes, containers and logs, if its kubelet has ever run. */
   machineOf(node: string): SimulatedMachine | undefined
   readonly volumeFolders: SimFolders
+  /** What each replica with the setting `etcd` would serve etcd's API from, by name. */
+  readonly services: ReadonlyMap<string, StoreService>
   /** Ends a stopped node's containers. */
   endContainers(node: string): void
   /** Exposes the Raft state of the store replicas. */
@@ -86,6 +90,7 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
     return found
   }
   const raft = createRaftInspector()
+  const services = new Map<string, StoreService>()
   const causes = new CauseHistory()
   const outbound = surroundings?.respond && createSimOutbound(timeline.clock, timeline.random.fork('outbound'), surroundings.respond)
   const rarePaths = new RarePaths(timeline.clock, timeline.random.fork('rare paths'))
@@ -104,7 +109,14 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
   const bindings: Readonly<Record<string, (spec: StartSpec) => unknown>> = {
     'store-replica': ({ name }) => ({
       behaviour: storeActor,
-      ports: { openDisk: async () => disk(name).mount(timeline.clock), probe: raft.probe } satisfies StorePorts,
+      ports: {
+        openDisk: async () => disk(name).mount(timeline.clock),
+        probe: raft.probe,
+        async serveEtcd(_context, service) {
+          services.set(name, service)
+          return { close: async () => {} }
+        },
+      } satisfies StorePorts,
       ended: () => disk(name).detach(),
     }),
     apiserver: () => ({
@@ -150,6 +162,7 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
   }
   return {
     disk,
+    services,
     volumeFolders,
     machineOf: (node) => machines.get(node)?.machine,
     endContainers: (node) => powerOffMachine(machine(node).machine, timeline.clock.now()),

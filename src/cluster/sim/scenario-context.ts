@@ -93,8 +93,8 @@ export interface ScenarioContext extends OwnScenarioContext {
   readonly volumeFolders: SimulatedPorts['volumeFolders']
   /** Observes the replicas' Raft state and proposes membership changes. */
   readonly raft: Pick<RaftInspector, 'onView' | 'change'>
-  /** The replicas' disks and commits. */
-  readonly store: StoreInspector & Pick<SimulatedPorts, 'disk'>
+  /** The replicas' disks, services and commits. */
+  readonly store: StoreInspector & Pick<SimulatedPorts, 'disk' | 'services'>
   /** The history behind `why`. Reading it sends no message, so it does not change the run. */
   readonly causes: CauseHistory
   /** Has an effect only with the setting `hasRarePaths`. */
@@ -189,7 +189,7 @@ export async function createScenarioContext(
     recordFault: (actor, detail) => mark('fault', actor, detail),
     machineOf: ports.machineOf,
     raft: ports.raft,
-    store: { ...ports.raft, disk: ports.disk },
+    store: { ...ports.raft, disk: ports.disk, services: ports.services },
     powerCut(names) {
       for (const name of names) {
         mark('fault', name, 'power failure')

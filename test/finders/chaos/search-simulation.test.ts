@@ -147,8 +147,9 @@ t.test('a progress file that cannot be written ends all simulated runs', async (
 t.test('shards divide the simulated runs, and their merge keeps a failure', async (t) => {
   const shards = (options) => Promise.all(['1/2', '2/2'].map((shard) => searchWith({ shard, ...options })))
   const [first, second] = await shards()
-  t.strictSame([...first.seeds, ...second.seeds], (await searchWith()).seeds)
-  t.has(mergeSearches([second.report, first.report]).search, { outcome: 'passed', simulation: { passed: required, required } })
+  t.strictSame([...first.seeds, ...second.seeds].slice(0, required), (await searchWith()).seeds)
+  const ofBoth = 2 * Math.ceil(required / 2)
+  t.has(mergeSearches([second.report, first.report]).search, { outcome: 'passed', simulation: { passed: ofBoth, required: ofBoth } })
   const seeds = (await shards({ budgetMs: 600_000 })).flatMap((one) => one.seeds)
   t.equal(new Set(seeds).size, seeds.length)
 

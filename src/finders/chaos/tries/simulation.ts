@@ -11,8 +11,8 @@ import type { Plan } from '../../../faults/plan/plan.js'
 import { count } from '../../../faults/verdicts/report/parts.js'
 import { isListOf, isTextList } from '../../../faults/verdicts/search/merge.js'
 
-/** The simulated runs that a search needs for a pass. They go twice through the kinds of run, in a little over a minute of CPU time. */
-export const simulatedRunsDefault = 46
+/** The simulated runs that a search needs for a pass. They go once through the kinds of run, in a little over a minute of CPU time. */
+export const simulatedRunsDefault = 29
 
 export interface Simulator {
   /** How many runs can be in progress at once. */

@@ -48,13 +48,16 @@ export interface Shape {
  * about a third of its CPU time, and the store alone a seventh. Its length is a prime, so that every shard of a search gets every kind.
  */
 const cycle: readonly Shape['kind'][] = [
-  ...(['store', 'slice', 'slice', 'store', 'slice', 'slice', 'store', 'slice', 'slice', 'store', 'slice', 'slice'] as const),
-  ...(['store', 'slice', 'slice', 'store', 'cluster', 'store', 'slice', 'store', 'slice', 'store', 'cluster'] as const),
+  ...(['store', 'slice', 'slice', 'slice', 'store', 'slice', 'slice', 'slice', 'store', 'slice'] as const),
+  ...(['slice', 'slice', 'slice', 'store', 'cluster', 'store', 'slice', 'slice', 'store', 'slice'] as const),
+  ...(['slice', 'store', 'cluster', 'store', 'slice', 'store', 'slice', 'store', 'cluster'] as const),
 ]
 const rewinds = ['reset', 'restore', 'none'] as const
 const electionTicks = 10
 export const usualCompactionMs = 300_000
 const tinyHistory = { revisionsAtStart: 10, keptMs: 400, trimEveryMs: 200, eventsMin: 3, eventsMax: 12 }
+/** With `etcd`, a replica hands its service to the simulator. One request can exceed the quota. */
+const storeAlone = { progressMs: 300, stallMs: 600, quotaBytes: 3_000_000, etcd: { host: '', port: 0, clientUrls: {} } }
 /** An API server without the work that seldom matters to a controller: authorization, and priority and fairness. */
 const plainApiServer = {
   skipsPolicies: true,
@@ -79,7 +82,7 @@ export function shapeOf(seed: string): Shape {
   const hasControllers = slice ? slice.controllers.length > 0 : !isStoreOnly
   const isOfControllers = slice !== undefined && hasControllers
   const hasKubelets = slice ? hasNodes(slice) : !isStoreOnly
-  const replicas = random.pick({ store: [3, 3, 3, 5], slice: [1], cluster: [3, 3, 3, 3, 3, 1] }[kind])
+  const replicas = random.pick({ store: [3, 3, 3, 3, 3, 3, 3, 5, 5, 1], slice: [1], cluster: [3, 3, 3, 3, 3, 1] }[kind])
   const apiServers = random.pick(isOfControllers ? [1, 2] : [2, 2, 2, 2, 2, 1, 3])
   const tickMs = isStoreOnly ? 10 : 50
   // A generated workload waits for the end of a fault of a clock, and then meets no other fault either.
@@ -147,6 +150,6 @@ function storeSettings(random: Random, tickMs: number, kind: Shape['kind']): Rea
     windows: random.pick([{}, {}, { inflightMessagesMax: 2 }, { messageBytesMax: isStoreOnly ? 100 : 4_000, inflightMessagesMax: 8 }]),
     leaderLossHint: random.chance(0.2),
     // A checkpoint sets a lease's expiry again, so frequent ones would hide a mistake in a renewal.
-    ...(isStoreOnly && { progressMs: 300, stallMs: 600, leaseCheckpointMs: random.pick([500, 300_000]) }),
+    ...(isStoreOnly && { ...storeAlone, leaseCheckpointMs: random.pick([500, 300_000]) }),
   }
 }

@@ -110,7 +110,7 @@ const devices: Slice = {
 }
 
 /** The order in which the slices take turns. */
-export const slices: readonly Slice[] = [api, services, workloads, volumes, batch, api, stateful, scheduling, mounts, devices, limits, api]
+export const slices: readonly Slice[] = [api, services, workloads, volumes, batch, stateful, scheduling, mounts, devices, limits, api, api]
 
 /** Whether the slice has a scheduler and kubelets. */
 export const hasNodes = (slice: Slice): boolean => slice.themes.some((name) => themes[name].needsNodes)

@@ -2,7 +2,7 @@
  * A reference model of the key space, kept as simple as possible: it copies the whole state for every revision, and every lookup is a full
  * scan.
  */
-import { CodedError } from '../../src/base/errors.js'
+import { CodedError } from '../../../../../base/errors.js'
 import type {
   KeyValue,
   NestedOperation,
@@ -14,11 +14,26 @@ import type {
   RangeParams,
   RangeResult,
   StoreEvent,
-} from '../../src/store/protocol.js'
+} from '../../../../../store/protocol.js'
 
-const utf8Order = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b))
+const encoder = new TextEncoder()
 
-function within(key: string, { key: from, end }: Range): boolean {
+function byteOrder(a: ArrayLike<number>, b: ArrayLike<number>): number {
+  let at = 0
+  while (at < a.length && a[at] === b[at]) at++
+  return (a[at] ?? -1) - (b[at] ?? -1)
+}
+
+/** A lone surrogate stands for a byte that is not valid UTF-8. */
+const bytesOf = (key: string): number[] =>
+  [...key].flatMap((one) => (/\p{Surrogate}/u.test(one) ? one.charCodeAt(0) - 0xdc00 : [...encoder.encode(one)]))
+
+export function utf8Order(a: string, b: string): number {
+  if (/[\u0080-\uffff]/.test(a) && /[\u0080-\uffff]/.test(b)) return byteOrder(bytesOf(a), bytesOf(b))
+  return a < b ? -1 : Number(a > b)
+}
+
+export function within(key: string, { key: from, end }: Range): boolean {
   if (end === undefined) return key === from
   return utf8Order(key, from) >= 0 && (end === '\0' || utf8Order(key, end) < 0)
 }
@@ -38,15 +53,15 @@ function sorted(items: KeyValue[], sort: RangeParams['sort']): KeyValue[] {
   if (!sort) return items
   const { by, descending } = sort
   const order = (a: KeyValue, b: KeyValue): number =>
-    by === 'key' ? utf8Order(a.key, b.key) : by === 'value' ? Buffer.compare(a.value, b.value) : a[by] - b[by]
+    by === 'key' ? utf8Order(a.key, b.key) : by === 'value' ? byteOrder(a.value, b.value) : a[by] - b[by]
   return [...items].sort((a, b) => (descending ? -order(a, b) : order(a, b)))
 }
 
 export class NaiveStore {
   revision = 1
   compacted = 0
-  /** The state after each revision. */
-  readonly states = new Map<number, Map<string, KeyValue>>([[1, new Map()]])
+  /** The state after each revision that has changed it. Before the first, it is empty. */
+  readonly states = new Map<number, Map<string, KeyValue>>()
   readonly log = new Map<number, StoreEvent[]>()
   /** The IDs of existing leases. If undefined, any lease ID is accepted. */
   leases: Set<number> | undefined
@@ -60,13 +75,17 @@ export class NaiveStore {
     this.log = new Map([...from.log].map(([revision, events]) => [revision, [...events]]))
   }
 
+  stateAt(revision: number): Map<string, KeyValue> {
+    return this.states.get(revision) ?? new Map()
+  }
+
   refuse(revision: number): void {
     if (revision > this.revision) throw new CodedError('FutureRevision', '')
     if (revision > 0 && revision < this.compacted) throw new CodedError('Compacted', '')
   }
 
   range(state: Map<string, KeyValue>, now: number, { revision = 0, limit = 0, keysOnly, countOnly, ...range }: RangeParams): RangeResult {
-    const from = revision === 0 ? state : (this.states.get(revision) as Map<string, KeyValue>)
+    const from = revision === 0 ? state : this.stateAt(revision)
     const all = [...from.values()].filter(({ key }) => within(key, range)).sort((a, b) => utf8Order(a.key, b.key))
     const left = sorted(sifted(all, range), range.sort)
     const items = countOnly
@@ -82,8 +101,7 @@ export class NaiveStore {
 
   holdsOf(item: KeyValue | undefined, { target, is, value }: RangeCompare): boolean {
     if (target === 'value' && !item) return false
-    const order =
-      target === 'value' ? Buffer.compare(item?.value as Uint8Array, value as Uint8Array) : (item?.[target] ?? 0) - (value as number)
+    const order = target === 'value' ? byteOrder(item?.value as Uint8Array, value as Uint8Array) : (item?.[target] ?? 0) - (value as number)
     return is === '=' ? order === 0 : is === '!=' ? order !== 0 : is === '<' ? order < 0 : order > 0
   }
 
@@ -96,7 +114,7 @@ export class NaiveStore {
   }
 
   txn(txn: NestedTxn): NestedTxnResult {
-    const before = this.states.get(this.revision) as Map<string, KeyValue>
+    const before = this.stateAt(this.revision)
     const state = new Map(before)
     const events: StoreEvent[] = []
     this.walk(before, txn, (one) => {
