@@ -22,6 +22,7 @@ import { minimize } from '../../../src/finders/minimize.js'
 import { applyStrategicMerge } from '../../../src/kubernetes/api/patch/strategic-merge.js'
 import * as api from '../../../src/kubernetes/client/resources.js'
 import { reasonOf } from '../../../src/kubernetes/client/status-error.js'
+import { createStatusSync } from '../../../src/kubernetes/node/kubelet/status-sync.js'
 import { checkScript, Script } from '../../faults/verdicts/invariants/script.js'
 import { firstSeed } from '../../support/seeds.js'
 
@@ -259,6 +260,31 @@ t.test('a budget reports the same pod without a scale after a restart', async (t
     await sim.settled()
     t.equal(before?.conditions?.[0]?.reason, 'SyncFailed')
     t.same(await statusOf(), before)
+  })
+  t.equal(message, '')
+})
+
+t.test('a status write removes what an earlier one may have stored before its response was lost', async (t) => {
+  const message = await withUser(async (user) => {
+    const { client, context } = user.sim
+    await user.create(api.pods, 'a', { spec: template('a', { schedulerName: 'none' }).spec })
+    const pod = await client.get(api.pods, 'a', { namespace: 'default' })
+    let writes = 0
+    async function patch(...parameters: Parameters<typeof client.patch>) {
+      const updated = await client.patch(...parameters)
+      if (++writes === 1) throw new Error('the response was lost')
+      return updated
+    }
+    const sync = createStatusSync({ context, client: { patch }, config: {} }, () => pod, context.signal)
+    const resizing = { type: 'PodResizeInProgress', status: 'True' }
+    sync.push({ phase: 'Running', conditions: [{ type: 'Ready', status: 'False', reason: 'ContainersNotReady' }, resizing] })
+    sync.push({ phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] })
+    await sync.flushed()
+    const { status } = await client.get(api.pods, 'a', { namespace: 'default' })
+    t.same(
+      status?.conditions?.map(({ type, reason }) => [type, reason]),
+      [['Ready', undefined]],
+    )
   })
   t.equal(message, '')
 })

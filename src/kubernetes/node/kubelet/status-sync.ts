@@ -39,6 +39,8 @@ export function createStatusSync(
   let pending: PodStatus | undefined
   let sentText = ''
   let sent: PodStatus | undefined = pod().status
+  /** What the failed writes since then may have stored. */
+  let unsure: PodStatus | undefined
   let running: Promise<void> | undefined
   let isSending = false
   /** The pod's resourceVersion after the last successful status write. */
@@ -63,10 +65,11 @@ export function createStatusSync(
           pods,
           name,
           'strategic',
-          { metadata: { uid }, status: withRemovals(status, before) },
+          { metadata: { uid }, status: withRemovals(status, unsure ? united(before, unsure) : before) },
           { namespace, subresource: 'status' },
         )
         sent = updated.status
+        unsure = undefined
         sentVersion = updated.metadata.resourceVersion ?? ''
         // The watch can deliver a later write before this response arrives.
         if (isOverwritten(status, sentVersion, pod())) pending ??= status
@@ -81,6 +84,7 @@ export function createStatusSync(
           continue
         }
         pending ??= status
+        unsure = united(unsure ?? {}, status)
         if (exactJson([pod().spec, status]).length > largeCharacters) {
           postpone(error)
           break
@@ -190,6 +194,16 @@ function decidingFields(status: PodStatus, before: PodStatus): string[] {
 
 const optionalFields = ['reason', 'message', 'podIP', 'containerStatuses', 'initContainerStatuses'] as const
 const mergedByIp = ['podIPs', 'hostIPs'] as const
+
+/** Returns a status with every field, condition and address that either has. */
+function united(a: PodStatus, b: PodStatus): PodStatus {
+  const merged = <T>(key: keyof T, ...lists: (readonly T[] | undefined)[]): T[] => {
+    const byKey = new Map<unknown, T>()
+    for (const item of lists.flatMap((list) => list ?? [])) byKey.set(item[key], { ...byKey.get(item[key]), ...item })
+    return [...byKey.values()]
+  }
+  return { ...a, ...b, conditions: merged('type', a.conditions, b.conditions), podIPs: merged('ip', a.podIPs, b.podIPs) }
+}
 
 /** Returns a patch that sets the status and deletes what `before` had and the status lacks. */
 function withRemovals(status: PodStatus, before: PodStatus): Record<string, unknown> {
