@@ -23,6 +23,7 @@ import {
   cronJobs,
   daemonSets,
   namespaces,
+  nodes,
   podDisruptionBudgets,
   pods,
   type ResourceType,
@@ -81,6 +82,9 @@ export const invariantsBesideGenerated: readonly Invariant[] = selfTestInvariant
   if (one === convergence) return hiding(one)
   return one === namespaceEnds ? hiding(one, 'ADDED', 'DELETED') : one
 })
+
+/** Other workloads may add Nodes that have no kubelet. */
+const hasKubelet = ({ kind, metadata }: KubeObject): boolean => kind === 'Node' && namesOf(nodes).includes(metadata.name)
 
 type Parts = Pick<Run, 'sim' | 'log'>
 
@@ -165,7 +169,7 @@ export class DesiredState {
   }
 
   #generated(): KubeObject[] {
-    return this.#cluster.everything().filter((object) => object.kind === 'Node' || (object.kind !== 'Event' && isGenerated(object)))
+    return this.#cluster.everything().filter((object) => hasKubelet(object) || (object.kind !== 'Event' && isGenerated(object)))
   }
 
   #allUnmet(): Finding[] {

@@ -6,6 +6,7 @@ import { statusesOf } from '../../../../../faults/verdicts/invariants/kubernetes
 import { isPodTerminal } from '../../../../../kubernetes/api/pods/phase.js'
 import type { Pod } from '../../../../../kubernetes/api/types/core-v1.js'
 import type { SimulatedMachine } from '../../../../../kubernetes/node/runtime/simulated.js'
+import { prefix } from './names.js'
 
 const idOf = (containerID = ''): string => containerID.replace(/.*\//, '')
 
@@ -34,7 +35,8 @@ function* problemsOf(pod: Pod, isGone: boolean, machine: SimulatedMachine): Iter
 export function wrongRuntimes(cluster: History, machineOf: (node: string) => SimulatedMachine | undefined): Finding[] {
   return cluster.lives<Pod>('Pod').flatMap(({ last: pod, goneMs }) => {
     const isGone = Number.isFinite(goneMs)
-    const machine = cluster.isCalm(pod) && (isGone || !isTerminating(pod)) ? machineOf(pod.spec?.nodeName ?? '') : undefined
+    const isChecked = pod.metadata.namespace?.startsWith(prefix) && cluster.isCalm(pod) && (isGone || !isTerminating(pod))
+    const machine = isChecked ? machineOf(pod.spec?.nodeName ?? '') : undefined
     const objects = [`Pod ${pod.metadata.namespace}/${pod.metadata.name}`]
     return machine ? [...problemsOf(pod, isGone, machine)].map((message) => ({ objects, message })) : []
   })

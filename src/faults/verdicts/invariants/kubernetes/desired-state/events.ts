@@ -44,7 +44,10 @@ function ofPod({ first, last, versions }: Life<Pod>): Actions {
     Killing: [wasKilled, mayBeStopped],
     BackOff: [waitedFor('CrashLoopBackOff') || waitedFor('ImagePullBackOff'), isChanged || isRestless(first) || containers.some(isKilled)],
     Failed: [waitedFor('ErrImagePull'), true],
-    Unhealthy: [wasKilled && !hasBadHook, hasBadProbe || (hasProbe && (mayBeStopped || states.some(({ terminated }) => terminated)))],
+    Unhealthy: [
+      wasKilled && !hasBadHook && !isChanged,
+      hasBadProbe || (hasProbe && (mayBeStopped || states.some(({ terminated }) => terminated))),
+    ],
     FailedPostStartHook: [wasKilled && hasBadHook, containers.some(({ lifecycle }) => lifecycle?.postStart)],
     DeadlineExceeded: [isOverdue, last.spec?.activeDeadlineSeconds],
     ResizeStarted: [false, isResized],

@@ -19,6 +19,10 @@ const hasFailed = ({ status }: Pod): boolean => status?.phase === 'Failed'
 const isTracked = ({ metadata }: Pod): boolean => metadata.finalizers?.includes(jobFinalizer) ?? false
 const indexesOf = (lives: readonly Life<Pod>[]): number[] => [...new Set(lives.map(({ first }) => Number(indexOf(first))))]
 
+/** Such a pod must be counted. One that the controller has released in order to delete it need not be, even if it had just ended. */
+const hasEndedByItself = ({ versions, goneMs }: Life<Pod>): boolean =>
+  !Number.isFinite(goneMs) && !versions.some(isTerminating) && versions.some((pod) => isPodTerminal(pod) && isTracked(pod))
+
 /** Reads a list such as `0-2,5`. */
 function indexesIn(text = ''): number[] {
   return (text.match(/\d+(-\d+)?/g) ?? []).flatMap((part) => {
@@ -92,20 +96,22 @@ export function* wrongRetry(pod: Pod, job: Job, cluster: History): Iterable<stri
   if (!all || !cluster.isCalm(job) || !cluster.lifeOf(job).keeps(({ spec }) => spec?.completions)) return
   const limit = job.spec?.backoffLimitPerIndex
   const earlier = all.filter(({ first }) => first !== pod && (limit === undefined || indexOf(first) === indexOf(pod)))
-  const failures = earlier.filter(({ versions }) => versions.some((one) => hasFailed(one) && isTracked(one) && !isTerminating(one)))
+  // The back-off of a pod whose containers have not run counts from an earlier time.
+  const hasExited = ({ status }: Pod): unknown => status?.containerStatuses?.every(({ state }) => state?.terminated?.finishedAt)
+  const failures = earlier.filter((life) => hasEndedByItself(life) && hasFailed(life.last) && hasExited(life.last))
   const sinceMs = failures.map((life) => cluster.timeMs - life.firstMs(hasFailed))
   const isEarly = sinceMs.some((ms) => ms > lagMsMax && ms < backOffMsMin) && !earlier.some(({ last }) => hasSucceeded(last))
   const counted = failures.filter(({ last }) => actionFor(job, last) !== 'Ignore').length
   yield* unless({
     'replaces a failed pod before the end of the back-off': !isEarly || !cluster.hasTrueClocks,
-    'retries an index that has no retries left': limit === undefined || counted <= limit || earlier.some(({ last }) => isTerminating(last)),
+    'retries an index that has no retries left':
+      limit === undefined || counted <= limit || !earlier.every((life) => isActive(life.last) || hasEndedByItself(life)),
   })
 }
 
-/** A pod that has ended by itself is counted. One that the controller has released in order to delete it need not be. */
 function* uncounted(job: Job, pods: readonly Life<Pod>[]): Iterable<string> {
   const { succeeded = 0, failed = 0, completedIndexes, uncountedTerminatedPods = {} } = job.status ?? {}
-  const ended = pods.filter(({ versions }) => !versions.some(isTerminating) && versions.some((pod) => isPodTerminal(pod) && isTracked(pod)))
+  const ended = pods.filter(hasEndedByItself)
   const successes = ended.filter(({ last }) => hasSucceeded(last))
   const failures = ended.filter(({ last }) => hasFailed(last) && actionFor(job, last) !== 'Ignore')
   const isListed = (index: number): boolean => indexesIn(completedIndexes).includes(index)

@@ -99,7 +99,7 @@ function* phase(pod: Pod): Iterable<string> {
   const { containers: mains = [] } = pod.spec ?? {}
   const { phase: reported, reason } = pod.status ?? {}
   if (!isPodTerminal(pod)) {
-    const expected = mains.every((one) => hasRun(statusOf(pod, one))) ? 'Running' : 'Pending'
+    const expected = mains.every((one) => hasRun(statusOf(pod, one)) || endOf(pod, one)) ? 'Running' : 'Pending'
     return yield* differences({ 'its phase': [reported, expected] })
   }
   const isFinal = (one: Container): boolean => endOf(pod, one) !== undefined && !isRestarted(pod, one, endOf(pod, one)?.exitCode ?? 0)

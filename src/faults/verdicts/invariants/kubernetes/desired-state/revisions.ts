@@ -41,7 +41,8 @@ export function* revisionHistory(owner: StatefulSet | DaemonSet, cluster: Histor
     isTerminating(one) || isSetByUser(one, 'revision') || !cluster.lifeOf(one).keeps(({ metadata }) => metadata.labels)
   if (revisions.some(isEdited) || !areItsOwn(owner, revisions, cluster)) return
   const current = revisions.find((one) => isSame(templateOf(one), owner.spec?.template))
-  if (!current) return
+  // Under faults a create can arrive late, with a number that has been given again.
+  if (!current || !cluster.isCalm(current)) return
   const { updateRevision = nameOf(current), currentRevision } = (owner as StatefulSet).status ?? {}
   const inUse = [currentRevision, ...controlledBy<Pod>(owner, 'Pod', cluster).map(revisionOf)]
   const unused = revisions.filter((one) => one !== current && !inUse.includes(revisionOf(one) ?? nameOf(one)))
