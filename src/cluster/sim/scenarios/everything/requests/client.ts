@@ -80,6 +80,10 @@ export class RequestClient {
     const running: Promise<void>[] = []
     for (const step of this.#steps) {
       if (running.length === 0) await sleep(this.#stage.user.sim.context.clock, step.pauseMs)
+      if (step.prelude && !targetIn((await this.#stage.observe()).state, this.#setting, step.prelude)) {
+        if (running.length > 0) this.#doubt(step.prelude)
+        await this.#take({ ...step, action: step.prelude }, injectedCodes)
+      }
       if (isRequest(step.action) && step.overlaps) this.#doubt(step.action)
       const done = this.#take(step, injectedCodes)
       // Promise.all() below reports its failure.

@@ -19,13 +19,15 @@ export interface Step {
   readonly turn: number
   /** Whether the next step starts without waiting for this one. */
   readonly overlaps: boolean
+  /** A create that is sent first if the object is absent. Otherwise most requests would get 404. */
+  readonly prelude?: Request | undefined
   /** A version becomes the CRD's storage version, and a time the start of the Lease's term. */
   readonly action: Request | { readonly refill: Refill } | { readonly storageVersion: string } | { readonly acquireTime: string }
 }
 
 /** The API server edits JSON as text in places, which these characters could mislead. */
 const values = ['}', '"', '\\']
-const stepsCount = 70
+const stepsCount = 60
 const common: readonly Verb[] = ['get', 'create', 'create', 'create', 'update', 'merge', 'merge', 'strategic', 'json', 'delete', 'delete']
 const verbsOf: Readonly<Record<Subject, readonly Verb[]>> = {
   ConfigMap: [...common, 'apply', 'apply', 'apply', 'apply'],
@@ -141,6 +143,12 @@ function drawRequest(random: Random, setting: Setting, subject: Subject, name: s
   }
 }
 
+function drawPrelude(random: Random, setting: Setting, { verb, subject, version, name }: Request): Request | undefined {
+  if (verb === 'create' || random.chance(verb === 'apply' || verb === 'update' ? 0.5 : 0.15)) return undefined
+  const finalizers = random.pick([[], ['example.com/x']])
+  return { verb: 'create', subject, version, name, fields: { app: budgeted, finalizers }, spec: drawSpec(random, setting, subject) }
+}
+
 function drawRefill(random: Random): Refill {
   return { disruptionsAllowed: random.pick([0, 1, 1, 1, 2]), isBehind: random.chance(0.15) }
 }
@@ -169,8 +177,11 @@ export function drawSteps(random: Random, setting: Setting, durationMs: number):
   const subjects = drawSubjects(random, setting)
   const overlapShare = random.pick([0, 0, 0.4])
   const steps: Step[] = []
-  const add = (action: Step['action'], pauseMs = 0): void =>
-    void steps.push({ pauseMs, turn: (steps.at(-1)?.turn ?? 0) + random.between(1, 2), overlaps: random.chance(overlapShare), action })
+  const add = (action: Step['action'], pauseMs = 0): void => {
+    const turn = (steps.at(-1)?.turn ?? 0) + random.between(1, 2)
+    const prelude = 'verb' in action ? drawPrelude(random, setting, action) : undefined
+    steps.push({ pauseMs, turn, overlaps: random.chance(overlapShare), action, prelude })
+  }
   while (steps.length < stepsCount) {
     const subject = random.pick(subjects)
     const name = random.pick(names)
@@ -182,6 +193,9 @@ export function drawSteps(random: Random, setting: Setting, durationMs: number):
     if (isRefilled) pauseMs = 0
     do {
       const request = drawRequest(random, setting, subject, name, verbs.length > 0 ? random.pick(verbs) : undefined)
+      // A budget protects only the running pods with its label.
+      if (request.verb === 'evict' && random.chance(0.7))
+        add({ verb: 'status', subject, version: 'v1', name, fields: { app: budgeted, phase: 'Running' }, isUnready: random.chance(0.25) })
       const isFenced = ['create', 'update', 'merge'].includes(request.verb) && random.chance(0.12)
       if (isFenced) add({ acquireTime: random.pick(acquireTimes) })
       const term = { holderIdentity: random.chance(0.85) ? leader : 'other', acquireTime: random.pick(acquireTimes) }

@@ -21,7 +21,7 @@ export interface Refill {
 export const limited: readonly Subject[] = ['Pod', 'Service']
 
 const quotas = {
-  all: { hard: { pods: '3', 'services.loadbalancers': '3' } },
+  all: { hard: { pods: '5', 'services.loadbalancers': '3' } },
   scoped: { hard: { pods: '2', 'requests.cpu': '1' }, scopes: ['Terminating'] },
 }
 

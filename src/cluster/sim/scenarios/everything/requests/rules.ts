@@ -73,7 +73,7 @@ function managersOf(object: KubeObject, field: keyof Fields): (string | undefine
 function fieldsAfter({ request, old }: Transition): Fields {
   const { verb, subject, fields, manager } = request
   const was: Fields = old ? fieldsOf(old) : { phase: firstPhases[subject] }
-  if (verb === 'status') return { ...was, phase: fields.phase }
+  if (verb === 'status') return { ...was, app: fields.app ?? was.app, phase: fields.phase }
   const kept = verb === 'update' ? {} : was
   const givesUpLabel = verb === 'apply' && old && isSame(managersOf(old, 'app'), [manager])
   const merged = verb === 'strategic' && fields.finalizers?.length ? (was.finalizers ?? []) : []
