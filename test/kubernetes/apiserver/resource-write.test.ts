@@ -22,6 +22,18 @@ t.test('an update that would create its object needs a valid resourceVersion too
   t.strictSame([(await put('x')).code, (await put('1')).code], [500, 201])
 })
 
+t.test('a shorter grace period does not end in the past, and a dry run reports a pod as gone', async (t) => {
+  const harness = await createResourceHarness()
+  const pods = '/api/v1/namespaces/default/pods'
+  await harness.ask('POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
+  await harness.must(201, 'POST', pods, { metadata: { name: 'a' }, spec: { nodeName: 'n', containers: [{ name: 'c', image: 'x' }] } })
+  t.equal((await harness.ask('DELETE', `${pods}/a?gracePeriodSeconds=0&orphanDependents=false&dryRun=All`)).code, 200)
+  await harness.must(200, 'DELETE', `${pods}/a`)
+  await harness.pass(10_000)
+  const { metadata } = await harness.must(200, 'DELETE', `${pods}/a?gracePeriodSeconds=5`)
+  t.match(metadata, { deletionTimestamp: '2026-01-01T00:00:10Z', deletionGracePeriodSeconds: 1 })
+})
+
 t.test('an object with finalizers waits for them', async (t) => {
   const harness = await createResourceHarness()
   await harness.must(201, 'POST', configMaps, { metadata: { name: 'a', finalizers: ['example.com/hold'] } })

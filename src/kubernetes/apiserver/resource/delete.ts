@@ -117,7 +117,7 @@ export async function deleteObject(scope: RequestScope, call: ApiCall, target: R
     if (options.dryRun)
       return {
         served: step.type === 'mark' ? await dryRunResult(scope, target, step.object, item.revision) : present(kind, item),
-        gone: step.type === 'delete',
+        gone: step.type === 'delete' || step.thenDelete,
       }
     assert(!options.dryRun, 'a dry run deletes nothing')
     const claim = step.type === 'delete' ? scope.allocation.claim(kind, undefined, present(kind, item).object) : undefined
@@ -261,9 +261,11 @@ function applyGracePeriod(kind: Kind, object: KubeObject, options: DeleteOptions
     const current = given < 0 ? 1 : given
     if (current === 0) return undefined
     if (requested === undefined || requested >= current) return 'pending'
-    metadata.deletionTimestamp = formatTime((parseTime(metadata.deletionTimestamp) ?? now) + toMs(requested) - toMs(current))
-    metadata.deletionGracePeriodSeconds = requested
-    return requested
+    const end = (parseTime(metadata.deletionTimestamp) ?? now) + toMs(requested) - toMs(current)
+    // A period that has already passed ends now. It stays positive, so that the object is not removed at once.
+    metadata.deletionTimestamp = formatTime(Math.max(end, now))
+    metadata.deletionGracePeriodSeconds = end < now && requested !== 0 ? 1 : requested
+    return metadata.deletionGracePeriodSeconds
   }
   const seconds = gracePeriodSeconds(object, requested)
   metadata.deletionTimestamp = formatTime(now + toMs(seconds))
