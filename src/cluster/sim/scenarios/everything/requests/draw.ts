@@ -65,7 +65,7 @@ function drawSpec(random: Random, setting: Setting, subject: Subject): object | 
 function drawVariant(random: Random, request: Request): Request {
   const { verb, subject, uid, resourceVersion, dryRun } = request
   const flaws = subject === 'Namespace' ? [] : flawsOf(verb)
-  if (!dryRun && flaws.length > 0 && random.chance(0.15)) return { ...request, flaw: random.pick(flaws) }
+  if (!dryRun && flaws.length > 0 && random.chance(0.15)) return { ...request, resourceVersion: undefined, flaw: random.pick(flaws) }
   const hasBody = !['get', 'merge', 'strategic', 'json', 'status'].includes(verb)
   const isWhole = verb === 'create' || verb === 'update'
   const hasUrl = verb === 'bind' || verb === 'evict' || (verb.startsWith('delete') && !uid && !resourceVersion)

@@ -34,6 +34,8 @@ interface Transition extends Exchange {
   readonly after: State
   readonly old: KubeObject | undefined
   readonly next: KubeObject | undefined
+  /** All its versions from the request to the response. */
+  readonly versions: readonly (KubeObject | undefined)[]
   /** The first and the last state, if no other request writes to the object. */
   readonly span: readonly [State, State] | undefined
 }
@@ -64,8 +66,11 @@ const writesObject = ({ verb }: Request): boolean => ['create', 'update', 'merge
 const createsIfAbsent = ({ verb, subject }: Request): boolean =>
   verb === 'create' || verb === 'apply' || (verb === 'update' && subject === 'Service')
 
-function managersOf(object: KubeObject, field: keyof Fields): (string | undefined)[] {
-  const path = pathsOf(object)[field].map((name) => `f:${name}`)
+/** With a `depth` of -1, returns the managers of the map that holds the field. */
+function managersOf(object: KubeObject, field: keyof Fields, depth?: number): (string | undefined)[] {
+  const path = pathsOf(object)
+    [field].slice(0, depth)
+    .map((name) => `f:${name}`)
   return (object.metadata.managedFields ?? []).filter(({ fieldsV1 }) => valueAt(fieldsV1, path)).map(({ manager }) => manager)
 }
 
@@ -145,6 +150,13 @@ function refusalsOf(transition: Transition): { must: number[]; may: number[] } {
   if (verb === 'apply' && old && !request.force)
     for (const field of ['app', 'value'] as const)
       refuse(409, fields[field] && fields[field] !== was?.[field] && managersOf(old, field).some((one) => one !== request.manager))
+  // A manager keeps the map of labels after another has removed the last label. Adding the map again conflicts with that.
+  if (verb === 'apply' && old && !request.force && fields.app && !was?.app)
+    refuse(
+      409,
+      managersOf(old, 'app', -1).some((one) => one !== request.manager),
+      may,
+    )
   if (subject === 'Pod' && verb === 'create') refuse(403, (request.spec as PodSpec).serviceAccountName)
   // The update was built from a pod that has been bound or replaced since.
   if (subject === 'Pod' && verb === 'update' && old && !isSame(request.spec, podSpec)) may.push(403, 422)
@@ -303,13 +315,18 @@ function deletionProblem(transition: Transition, old: KubeObject): string | unde
   if (problem || request.dryRun) return problem ?? changeIn(transition)
   if (!stays) return next && 'kept the object'
   if (!next?.metadata.deletionTimestamp) return next ? 'did not mark the object' : 'removed the object too early'
-  if (request.verb === 'evict' && !conditionsOf(next).includes('DisruptionTarget=True')) return 'set no DisruptionTarget'
+  // Another client may overwrite the condition before the pod is deleted.
+  if (request.verb === 'evict' && !transition.versions.flatMap(conditionsOf).includes('DisruptionTarget=True'))
+    return 'set no DisruptionTarget'
+  // A shortened period that has already passed ends now, and counts as one second.
+  const isOverdue = next.metadata.deletionGracePeriodSeconds === 1 && deletionStartOf(next) + 1000 >= deletionStartOf(old) + 1000 * seconds
+  const isCutShort = deletionTimestamp && seconds > 0 && isOverdue
   return (
-    differenceOf('the grace period', next.metadata.deletionGracePeriodSeconds, seconds) ??
+    differenceOf('the grace period', next.metadata.deletionGracePeriodSeconds, isCutShort ? 1 : seconds) ??
     differenceOf('the object', fieldsOf(next), { ...fieldsOf(old), finalizers }) ??
     differenceOf('the generation', next.metadata.generation, generation && generation + (deletionTimestamp ? 0 : 1)) ??
     (isPending && request.verb !== 'evict' ? changeIn(transition) : undefined) ??
-    (deletionTimestamp && seconds > 0
+    (deletionTimestamp && seconds > 0 && !isCutShort
       ? differenceOf('the start of the grace period', deletionStartOf(next), deletionStartOf(old))
       : undefined)
   )
@@ -362,7 +379,7 @@ export function objectProblem(exchange: Exchange, states: readonly State[], isAl
       const old = targets[i]
       const next = targets[j]
       if (isAlone && (old !== targets[0] || next !== targets.at(-1))) continue
-      const problem = problemOf({ ...exchange, before, after: states[j] ?? [], old, next, span })
+      const problem = problemOf({ ...exchange, before, after: states[j] ?? [], old, next, versions: targets, span })
       if (!problem) return undefined
       first ??= problem
     }
