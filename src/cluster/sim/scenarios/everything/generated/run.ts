@@ -17,11 +17,13 @@ import { isHeartbeat } from '../../../../../faults/verdicts/invariants/kubernete
 import { namespaceEnds } from '../../../../../faults/verdicts/invariants/kubernetes/namespace-ends.js'
 import { semanticallyEqual } from '../../../../../kubernetes/api/meta/equality.js'
 import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
-import type { PersistentVolume, Pod } from '../../../../../kubernetes/api/types/core-v1.js'
+import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../../../kubernetes/api/types/core-v1.js'
+import { claimNames, usesClaim } from '../../../../../kubernetes/api/volumes/claim-users.js'
 import { laggingActors } from '../../../../../kubernetes/client/barrier.js'
 import {
   cronJobs,
   daemonSets,
+  keyOf,
   namespaces,
   nodes,
   podDisruptionBudgets,
@@ -227,6 +229,14 @@ async function patchAll(run: Parts, resource: ResourceType, body: object, isChos
   }
 }
 
+/** As upstream, the volume of such a pod stays attached only until the attach-detach controller restarts. */
+function hasLostClaim({ log }: Parts, pod: Pod): boolean {
+  const claims = log.objectsAt('PersistentVolumeClaim', log.revision) as PersistentVolumeClaim[]
+  const isUsable = (name: string): boolean =>
+    claims.some((claim) => keyOf(claim) === `${pod.metadata.namespace}/${name}` && claim.status?.phase === 'Bound' && usesClaim(pod, claim))
+  return pod.spec?.nodeName !== undefined && !claimNames(pod).every(isUsable)
+}
+
 /** Call it as the faults begin. The rules compare no timestamps, so the workload waits for the end of any clock fault. */
 export async function runGenerated(run: Run, user: User, themes: readonly ThemeName[], plan: Plan): Promise<void> {
   const { sim, options } = run
@@ -249,7 +259,7 @@ export async function runGenerated(run: Run, user: User, themes: readonly ThemeN
     player,
   )
   // A deadline ends the crash loops. A CronJob would apply a new schedule to the past at its next reconcile, as upstream.
-  await patchAll(run, pods, { spec: { activeDeadlineSeconds: 1 } }, (pod) => isRestless(pod as Pod))
+  await patchAll(run, pods, { spec: { activeDeadlineSeconds: 1 } }, (pod) => isRestless(pod as Pod) || hasLostClaim(run, pod as Pod))
   await patchAll(run, cronJobs, { spec: { suspend: true } })
   await rules.untilMet()
   // A controller that saw a patch before the events that it has yet to receive would count the old state.
