@@ -20,7 +20,7 @@ export const external = 'disks.example.com'
 
 const sequels = ['removed', 'unbound', 'taken', 'other policy', 'grown', 'spare', 'bound spare', 'provisioned spare', 'busy'] as const
 /** What a user does to a bound volume. A spare is a second volume that is reserved for the claim. */
-export type Sequel = (typeof sequels)[number]
+type Sequel = (typeof sequels)[number]
 
 export interface Life {
   /** The name of all its objects. */

@@ -4,7 +4,7 @@ import * as names from './draw.js'
 import { builtIn, type Life, localPath, minikube } from './draw.js'
 import type { Presence } from './installations.js'
 
-export interface ClaimSummary {
+interface ClaimSummary {
   readonly phase?: string | undefined
   readonly class?: string | undefined
   /** The provisioner that its annotation asks for a volume. */
