@@ -6,6 +6,7 @@ import { sleep } from '../../../../base/clock.js'
 import type { Random } from '../../../../base/random.js'
 import type { InterestTerm } from '../../../../kubernetes/api/meta/interest.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
+import type { Client } from '../../../../kubernetes/client/client.js'
 import type { ReadYourWrites } from '../../../../kubernetes/client/consistency.js'
 import type { Informer } from '../../../../kubernetes/client/informer.js'
 import type { KeptWatches } from '../../../../kubernetes/client/kept-watches.js'
@@ -27,11 +28,16 @@ export function startInformers(run: Run): () => Promise<unknown> {
 }
 
 function follow(run: Run, view: View, hasInterest: boolean): () => Promise<void> {
-  const { context, client } = run.sim
+  const { context } = run.sim
   const random = context.random.fork(`informer/${describeView(view)}/${hasInterest}`)
+  // A late list has to make up for the changes since the watch ended.
+  const client: Client = {
+    ...run.sim.client,
+    list: (resource, options) => sleep(context.clock, random.pick([0, 400, 1_200])).then(() => run.sim.client.list(resource, options)),
+  }
   // A successor would take the objects from before a restore for a new list.
   const watches = run.shape.rewind !== 'restore' && random.chance(0.5) ? new run.components.KeptWatches(context, client) : undefined
-  const start = (): CheckedInformer => new CheckedInformer(run, view, { random, hasInterest, watches })
+  const start = (): CheckedInformer => new CheckedInformer(run, view, { client, random, hasInterest, watches })
   let current = start()
   let isEnding = false
   const handOver = async (): Promise<void> => {
@@ -85,9 +91,9 @@ class CheckedInformer {
   /** A list that began before the store's latest restore may have changes that the restore has discarded, so it is not checked. */
   #listsBeforeRestore = 0
 
-  constructor(run: Run, view: View, how: { random: Random; hasInterest: boolean; watches: KeptWatches | undefined }) {
-    const { context, client } = run.sim
-    const { watches, hasInterest } = how
+  constructor(run: Run, view: View, how: { client: Client; random: Random; hasInterest: boolean; watches: KeptWatches | undefined }) {
+    const { context } = run.sim
+    const { client, watches, hasInterest } = how
     this.#run = run
     this.#random = how.random
     this.#restores = run.log.restores
@@ -194,7 +200,7 @@ class CheckedInformer {
       this.#writes.deleted(`the deletion of ${uid}`, informer, cached)
       this.#awaited.set(`the deletion of ${uid}`, () => !informer.cache.list().some(stays))
     }
-    if (this.#random.chance(0.02)) this.#recordUnknownWrite()
+    if (this.#random.chance(0.06)) this.#recordUnknownWrite()
   }
 
   #recordUnknownWrite(): void {
