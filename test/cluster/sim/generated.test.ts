@@ -32,8 +32,8 @@ t.setTimeout(timeout)
 const seeds = Array.from({ length: 10 }, (_, i) => String(i + 1))
 
 /** Resolves with the message of the run, which is empty if it passed. */
-async function withUser(work: (user: User) => Promise<void>, nodes = 1): Promise<string> {
-  const { message } = await simulate({ seed: '1', turn: nextTurn, nodes, replicas: 1, prefills: true }, async (sim) => {
+async function withUser(work: (user: User) => Promise<void>, nodes = 1, mutants: string[] = []): Promise<string> {
+  const { message } = await simulate({ seed: '1', turn: nextTurn, nodes, replicas: 1, prefills: true, mutants }, async (sim) => {
     await sim.settled()
     await work(new User(sim, Promise.resolve()))
   })
@@ -552,6 +552,25 @@ t.test('the desired state waits for the back-off of a refused create, but not fo
   }
   t.match(await afterBackOff(delayStatus), /ReplicaSet gen-a\/a: readyReplicas is 1/)
   t.equal(await afterBackOff(delayStatus, false), '', 'a fault may have failed the write')
+})
+
+t.test('a relabelled pod excuses a stale budget only until the next rest', async (t) => {
+  async function relabelAndRemove(user: User): Promise<void> {
+    const { sim } = user
+    const desired = new DesiredState({ sim, log: new CommitLog(sim) }, { durationMs: 0, steps: [] })
+    await user.create(api.namespaces, 'gen-a')
+    await user.create(api.podDisruptionBudgets, 'gen-a/a', { spec: { minAvailable: 1, selector: { matchLabels: { app: 'a' } } } })
+    const spec = template('a', { schedulerName: 'none' }).spec
+    for (const name of ['relabelled', 'removed']) await user.create(api.pods, `gen-a/${name}`, { spec }, { labels: { app: 'a' } })
+    await sim.settled()
+    await user.patch(api.pods, 'gen-a/relabelled', { metadata: { labels: { app: 'b' } } })
+    await desired.untilMet()
+    await sim.settled()
+    await user.delete(api.pods, 'gen-a/removed')
+    await desired.untilMet()
+  }
+  t.equal(await withUser(relabelAndRemove, 2), '')
+  t.match(await withUser(relabelAndRemove, 2, ['budget-ignores-deletion']), /gen-a\/a: expectedPods is 1, but should be 0/)
 })
 
 t.test('a read that a write has overtaken may return the new object, but not one that was deleted before', async (t) => {

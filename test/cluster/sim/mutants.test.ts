@@ -187,6 +187,7 @@ function scriptsOf(): ReadonlyMap<string, readonly string[]> {
       .map((file) => join(directory, file)),
     'test/cluster/sim/rare-paths.test.ts',
     'test/store/lying-disk.test.ts',
+    'test/kubernetes/apiserver/lagging-server.test.ts',
     'test/kubernetes/controllers/lagging-collector.test.ts',
     'test/kubernetes/controllers/changing-selectors.test.ts',
   ]

@@ -119,6 +119,7 @@ export class DesiredState {
     this.#hasRecovered = sim.context.clock.monotonic() >= this.#faultsEndMs
     if (this.#hasRecovered && this.#cluster.recoveredMs === Number.POSITIVE_INFINITY && (await areCachesCurrent(this.#run)))
       this.#cluster.recoveredMs = sim.context.clock.monotonic()
+    if (this.#hasRecovered && this.#mayBudgetsBeStale) this.#mayBudgetsBeStale = !(await recountBudgets(this.#run))
   }
 
   /** Resolves with no findings once all rules hold, or else with those at the time limit, which starts after `delayMs`. */
@@ -227,6 +228,15 @@ async function patchAll(run: Parts, resource: ResourceType, body: object, isChos
     const { namespace = '', name } = metadata
     await sendDespiteFaults(run, { resource, namespace, name, verb: 'patch', body, after: 'responses', delayMs: 0 })
   }
+}
+
+/** Resolves with whether there are budgets, and each will now be recounted from caches that have all earlier changes. */
+async function recountBudgets(run: Parts): Promise<boolean> {
+  const budgets = (): KubeObject[] => run.log.objectsAt(podDisruptionBudgets.kind, run.log.revision).filter(isGenerated)
+  if (budgets().length === 0 || !(await areCachesCurrent(run))) return false
+  const nowMs = run.sim.context.clock.now()
+  await patchAll(run, podDisruptionBudgets, touched(nowMs))
+  return budgets().every(({ metadata }) => metadata.annotations?.['touched'] === String(nowMs))
 }
 
 /** As upstream, the volume of such a pod stays attached only until the attach-detach controller restarts. */
