@@ -5,8 +5,8 @@
  */
 import t from 'tap'
 import { createRandom } from '../../../../src/base/random.js'
+import { type Member, RaftGroup } from '../../../../src/cluster/sim/scenarios/raft/group.js'
 import { createRaftMonitor, type RaftEntry, type RaftObservation, raftInvariants } from '../../../../src/faults/verdicts/invariants/raft.js'
-import { Cluster, type Member } from '../../../store/raft/cluster.js'
 
 const only = process.env['CHECK_SEED']
 const seeds = only === undefined ? Array.from({ length: 25 }, (_, at) => at + 1) : [Number(only)]
@@ -45,7 +45,7 @@ function observe(member: Member, incarnation: number, timeMs: number): RaftObser
 function run(seed: number, tamper: (seen: RaftObservation) => RaftObservation = (seen) => seen) {
   const random = createRandom(`raft ${seed}`)
   const ids = [1, 2, 3]
-  const cluster = new Cluster(seed, ids)
+  const cluster = new RaftGroup(seed, ids)
   const monitor = createRaftMonitor()
   const starts = new Map(ids.map((id) => [id, 1]))
   let commits = 0
