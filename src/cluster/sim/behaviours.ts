@@ -3,7 +3,6 @@
  * a real machine, such as a disk or a node's containers, is kept here.
  */
 
-import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
 import type { Context } from '../../kernel/context.js'
@@ -30,48 +29,18 @@ import type { ActorBinding } from './host.js'
 import { leanClock } from './lean.js'
 import type { Components } from './mutants/load.js'
 import { createSimOutbound } from './outbound.js'
-import { createRaftInspector, type RaftInspector, type StoreInspector } from './raft-probe.js'
+import type { PortOptions, SimulatedPorts, StoreService } from './ports.js'
+import { createRaftInspector } from './raft-probe.js'
 import { rareClock, rareRuntime, rareStore, withRareRequests } from './rare-paths/ports.js'
 import { RarePaths } from './rare-paths/switches.js'
 import { withSharedWatches } from './shortcuts/shared-watches.js'
-import type { Surroundings } from './surroundings.js'
 import type { Timeline } from './timeline.js'
-import type { TreeOptions } from './tree.js'
 import { type SimFolders, volumeFoldersIn } from './volume-folders.js'
 
 /** The actor that sends the scenario's requests and runs its checks. */
 export const scenarioActorName = 'cluster'
 
 const apiClients: readonly string[] = ['activator', 'controller', 'scheduler', 'kubelet']
-
-export type StoreService = Parameters<NonNullable<StorePorts['serveEtcd']>>[1]
-
-export interface SimulatedPorts {
-  bind(spec: StartSpec): ActorBinding
-  /** Returns a store replica's disk, for fault injection. */
-  disk(name: string): SimDisk
-  /** Returns a node's sandboxes, containers and logs, if its kubelet has ever run. */
-  machineOf(node: string): SimulatedMachine | undefined
-  readonly volumeFolders: SimFolders
-  /** What each replica with the setting `etcd` would serve etcd's API from, by name. */
-  readonly services: ReadonlyMap<string, StoreService>
-  /** Ends a stopped node's containers. */
-  endContainers(node: string): void
-  /** Exposes the Raft state of the store replicas. */
-  readonly raft: RaftInspector & StoreInspector
-  /** The API servers' history of causes. Unlike on threads, it survives their restarts. */
-  readonly causes: CauseHistory
-  readonly rarePaths: RarePaths
-  /** Returns an actor's clock. */
-  clockOf(actor: string): Clock
-}
-
-export interface PortOptions extends Pick<TreeOptions, 'isLean' | 'takesShortcuts'> {
-  /** Default: the scheduler chooses freely, and every volume and network probe works. */
-  readonly surroundings?: Surroundings
-  /** Whether the ports take the rare paths that the scenario switches on (rare-paths/). */
-  readonly hasRarePaths?: boolean
-}
 
 export function createSimulatedPorts(timeline: Timeline, components: Components, options: PortOptions): SimulatedPorts {
   const { isLean = false, takesShortcuts, surroundings, hasRarePaths = false } = options

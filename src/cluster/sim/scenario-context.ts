@@ -28,9 +28,10 @@ import { why } from '../../kubernetes/client/why.js'
 import type { Explanation, WhyOptions } from '../../kubernetes/why/explanation.js'
 import type { CauseHistory } from '../../kubernetes/why/history.js'
 import type { StoreProtocol } from '../../store/protocol.js'
-import { type SimulatedPorts, scenarioActorName } from './behaviours.js'
+import { scenarioActorName } from './behaviours.js'
 import { createSimFaultTarget, type SimFaultTargetOptions } from './fault-target.js'
 import type { SimHost } from './host.js'
+import type { SimulatedPorts } from './ports.js'
 import type { RaftInspector, StoreInspector } from './raft-probe.js'
 
 /** The handle through which a scenario controls the simulated cluster. */

@@ -1,7 +1,7 @@
 /** A reference model of etcd's users, roles and permissions (server/auth/store.go). */
 import { CodedError } from '../../../../../base/errors.js'
 import type { Range } from '../../../../../store/protocol.js'
-import type { StoreService } from '../../../behaviours.js'
+import type { StoreService } from '../../../ports.js'
 import { within } from './naive-store.js'
 
 export type AuthChange = Parameters<StoreService['changeAuth']>[0]
