@@ -130,6 +130,23 @@ t.test('a deadline excuses writes only if it passes during the restarts [filter:
   t.match((await checkAfter(withDeadline, { mutant: 'endpoints-ignore-pods' })).violations, [/Endpoints default\/web/])
 })
 
+t.test('a timer that fires between the barrier and the restarts is not taken for a dropped event', async (t) => {
+  async function withSlowReport(user: User): Promise<void> {
+    await serviceThenPod(user)
+    await user.create(api.replicaSets, 'slow', { spec: replicaSpec('slow', { minReadySeconds: 5 }) })
+    const { incarnation } = user.sim.supervisor.workers().find(({ spec }) => spec.start.name === 'scheduler')
+    const activity = incarnation.activity.bind(incarnation)
+    // The check counts the watches after its first barrier.
+    incarnation.activity = async (query) => {
+      if (query.kinds.join() === 'watch') await sleep(user.sim.context.clock, 6_000)
+      return activity(query)
+    }
+  }
+  const sound = await checkAfter(withSlowReport)
+  t.strictSame([sound.violations, sound.hidden], [[], {}])
+  t.match((await checkAfter(withSlowReport, { mutant: 'endpoints-ignore-pods' })).violations, [/Endpoints default\/web/])
+})
+
 t.test('the check waits for the time that a clock is ahead, and still finds a dropped event', async (t) => {
   const clockLeadMs = 5_000
   async function availableEarly(user: User): Promise<void> {

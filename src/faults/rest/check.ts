@@ -66,6 +66,8 @@ class RestCheck {
   #busy: readonly BusyActor[] = []
   /** The revision at which the last barrier returned. */
   #revision: number | undefined
+  /** The timers that the last barrier saw. One that has fired since is no longer reported, but its writes follow that revision. */
+  #timersAtBarrier: readonly RestTimer[] = []
   /** Whether there has been a write since the last wait for the clock's lead. */
   #mayBeEarly = true
   /** The actors that have not been restarted yet. */
@@ -105,7 +107,8 @@ class RestCheck {
     for (let round = 1, hasYielded = false; round <= roundsMax && this.#left.length > 0 && !this.#hasEnded; round++) {
       await this.#outlastClockLead()
       if (this.#hasEnded) return
-      const timers = this.#timers.update(await tasksOfActors(this.#target.supervisor, ['timer', 'check']), this.#now)
+      const pending = this.#timers.update(await tasksOfActors(this.#target.supervisor, ['timer', 'check']), this.#now)
+      const timers = [...pending, ...this.#timersAtBarrier]
       const owed = timers.filter(({ isOwed, actor }) => isOwed && this.#left.includes(actor))
       const imminent = timers.filter(({ dueAt }) => dueAt < this.#now + restartMs)
       const free = this.#left.filter((name) => !owed.some(({ actor }) => actor === name))
@@ -152,8 +155,9 @@ class RestCheck {
   /** Waits for the barrier. Resolves with the writes since the last one, without heartbeats. */
   async #settle(): Promise<Write[]> {
     const { patienceMs, signal } = this.#options
-    const { resourceVersion, busy } = await barrier(this.#target, { kinds: everyTaskAndCheck, patienceMs, signal })
+    const { resourceVersion, busy, timers } = await barrier(this.#target, { kinds: everyTaskAndCheck, patienceMs, signal })
     this.#busy = busy
+    this.#timersAtBarrier = timers.map(({ actor, what, inMs }) => ({ actor, what, dueAt: this.#now + inMs, isOwed: false }))
     const after = this.#revision
     this.#revision = Number(resourceVersion)
     if (after === undefined || busy.length > 0) return []
