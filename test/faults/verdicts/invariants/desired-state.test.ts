@@ -3,6 +3,7 @@ import t from 'tap'
 import { wrongBindings } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/bindings.js'
 import { unmetRules } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/check.js'
 import { History } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/history.js'
+import { wrongRetry } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/jobs.js'
 import { set } from './cases.js'
 import { checkScript, type Fields, ownedBy, ready, requesting, running, Script, terminating } from './script.js'
 
@@ -162,6 +163,15 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
     /is in a crash loop, but its Job goes on/,
     (s) => s.pod('p', crashing),
   ],
+  'a Job with a limit per index leaves its pod in a crash loop': [
+    'Pod',
+    (s) =>
+      node(s)
+        .put('batch/v1', 'Job', own, { spec: { backoffLimitPerIndex: 0, backoffLimit: 1 } })
+        .pod('p', { ...crashing, ...ownedBy('Job', 'a') }),
+    /is in a crash loop, but its Job goes on/,
+    (s) => s.put('batch/v1', 'Job', own, { spec: { backoffLimitPerIndex: 0, backoffLimit: 2 ** 31 - 1 } }),
+  ],
   'a nominated pod is not bound': [
     'Pod',
     (s) => {
@@ -188,6 +198,19 @@ for (const [name, [kind, wrong, message, excuse]] of Object.entries(cases))
     excuse(script)
     t.equal(unmetOf(script, kind), '')
   })
+
+t.test("a failed pod is not replaced early, unless it failed during its container's back-off", async (t) => {
+  const afterFailure = (restartCount: number): string => {
+    const containerStatuses = [{ restartCount, state: { terminated: { finishedAt: '2026-01-01T00:00:00Z' } } }]
+    const script = tracked(indexedJob(new Script().pass(1)), { status: { phase: 'Failed', containerStatuses } })
+    script.pass(2_000).pod('next', ofIndex)
+    const cluster = Object.assign(new History(), { recoveredMs: 0 })
+    for (const event of script.events) cluster.apply(event)
+    return [...wrongRetry(cluster.get('Pod', 'default', 'next'), cluster.byUid('a'), cluster)].join()
+  }
+  t.match(afterFailure(0), /before the end of the back-off/)
+  t.equal(afterFailure(1), '')
+})
 
 t.test("EndpointsOnlyReady checks a controller's slice for as long as its Service has a selector", async (t) => {
   const violationsWith = (laterSpec: Fields): string[] => {

@@ -198,7 +198,9 @@ export const policies: Readonly<Record<string, readonly Edit[]>> = {
     (random) => ({
       completionMode: 'Indexed',
       completions: random.between(2, 3),
+      // With the default backoffLimit of such a Job, the kubelet would restart a failing container without end.
       backoffLimit: null,
+      template: { spec: { restartPolicy: 'Never' } },
       backoffLimitPerIndex: random.below(2),
       ...(random.chance(0.3) && { maxFailedIndexes: 1 }),
       ...(random.chance(0.3) && failurePolicy(random, 'FailIndex')),

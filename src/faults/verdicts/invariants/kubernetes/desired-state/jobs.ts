@@ -99,7 +99,9 @@ export function* wrongRetry(pod: Pod, job: Job, cluster: History): Iterable<stri
   // The back-off of a pod whose containers have not run counts from an earlier time.
   const hasExited = ({ status }: Pod): unknown => status?.containerStatuses?.every(({ state }) => state?.terminated?.finishedAt)
   const failures = earlier.filter((life) => hasEndedByItself(life) && hasFailed(life.last) && hasExited(life.last))
-  const sinceMs = failures.map((life) => cluster.timeMs - life.firstMs(hasFailed))
+  // So does that of a pod which a deadline ends while a container waits for its restart.
+  const hasRestarted = ({ last }: Life<Pod>): boolean => statusesOf(last).some(({ restartCount }) => restartCount > 0)
+  const sinceMs = failures.filter((life) => !hasRestarted(life)).map((life) => cluster.timeMs - life.firstMs(hasFailed))
   const isEarly = sinceMs.some((ms) => ms > lagMsMax && ms < backOffMsMin) && !earlier.some(({ last }) => hasSucceeded(last))
   const counted = failures.filter(({ last }) => actionFor(job, last) !== 'Ignore').length
   yield* unless({

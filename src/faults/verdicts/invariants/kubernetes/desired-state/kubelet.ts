@@ -73,6 +73,9 @@ function* resize(pod: Pod, node: Node, cluster: History): Iterable<string> {
   if ([...needed].every(([name, amount]) => amount <= (allocatable.get(name) ?? amount))) yield `has a resize that is ${reason}, but fits`
 }
 
+/** As upstream, restarts count only towards backoffLimit, which by default is the largest int32 if there is a limit per index. */
+const limitsRestarts = (job: Job): boolean => !isFinished(job) && job.spec?.backoffLimit !== 2 ** 31 - 1
+
 function* pod(owner: Pod, cluster: History): Iterable<string> {
   const { spec = { containers: [] }, status = {}, metadata } = owner
   const node = cluster.get<Node>('Node', undefined, spec.nodeName ?? '')
@@ -81,7 +84,7 @@ function* pod(owner: Pod, cluster: History): Iterable<string> {
   if (lacksConfigMap(owner, cluster) || !hasUsableClaims(owner, node, cluster) || !hasDevices(owner, cluster)) return
   const job = cluster.byUid<Job>(controllerOf(owner)?.uid ?? '')
   const fates = new Map(containersOf(owner).map((one) => [one, currentFate(owner, one)]))
-  if (job?.kind === 'Job' && !isFinished(job) && [...fates.values()].includes('loops')) yield 'is in a crash loop, but its Job goes on'
+  if (job?.kind === 'Job' && limitsRestarts(job) && [...fates.values()].includes('loops')) yield 'is in a crash loop, but its Job goes on'
   yield* differences({
     observedGeneration: [status.observedGeneration, metadata.generation],
     'having an address': [status.podIP !== undefined, true],
