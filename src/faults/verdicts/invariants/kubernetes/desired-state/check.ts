@@ -8,15 +8,28 @@ import { claimNames } from '../../../../../kubernetes/api/volumes/claim-users.js
 import { type ClusterState, describeObject, groupKindOf, uidOf } from '../../cluster-state.js'
 import type { Finding } from '../../invariant.js'
 import { bindingRules } from './bindings.js'
+import { daemonSetRules } from './daemon-sets.js'
+import { deploymentRules } from './deployments.js'
 import { wrongEvents } from './events.js'
 import type { History } from './history.js'
 import { jobRules } from './jobs.js'
 import { kubeletRules } from './kubelet.js'
+import { limitRules } from './limits.js'
 import { jobFinalizer, mayStayTracked, podRules } from './pods.js'
+import { replicaSetRules } from './replica-sets.js'
 import { beside, isTerminating, type Rules } from './rule.js'
-import { workloadRules } from './workloads.js'
+import { statefulSetRules } from './stateful-sets.js'
 
-const rules: Rules = { ...workloadRules, ...jobRules, ...bindingRules, ...podRules }
+const rules: Rules = {
+  ...replicaSetRules,
+  ...deploymentRules,
+  ...statefulSetRules,
+  ...daemonSetRules,
+  ...limitRules,
+  ...jobRules,
+  ...bindingRules,
+  ...podRules,
+}
 
 /** For each finalizer of a built-in controller: whether it has a reason to stay. */
 const finalizerReasons: Readonly<Record<string, (object: KubeObject, cluster: ClusterState) => boolean>> = {

@@ -1,7 +1,7 @@
 /** The scheduler gives a pod's claims free devices of their class, on the pod's node. A class selects at most one attribute, `app`. */
-import { matchesNodeSelector } from '../../../../../kubernetes/api/meta/node-selector.js'
 import type { Node, Pod } from '../../../../../kubernetes/api/types/core-v1.js'
 import type { Device, DeviceClass, ResourceClaim, ResourceSlice } from '../../../../../kubernetes/api/types/resource-v1.js'
+import { allows } from './fit.js'
 import type { History } from './history.js'
 import { isTerminating, nameOf, unless } from './rule.js'
 
@@ -16,10 +16,7 @@ function isOfClass({ attributes }: Device, { spec }: DeviceClass): boolean {
   return (spec.selectors ?? []).every(({ cel }) => cel?.expression.endsWith(`"${attributes?.['app']?.string}"`))
 }
 
-function reaches(node: Node, { status }: ResourceClaim): boolean {
-  const selector = status?.allocation?.nodeSelector
-  return !selector || matchesNodeSelector(selector, node)
-}
+const reaches = (node: Node, { status }: ResourceClaim): boolean => allows(status?.allocation?.nodeSelector, node)
 
 /** A claim that its template has not produced yet has the name ''. */
 function claimNamesOf({ spec, status }: Pod): string[] {

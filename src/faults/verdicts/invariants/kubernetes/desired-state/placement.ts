@@ -4,32 +4,17 @@
  * known it, and in its favour if it may have.
  */
 import { findCondition } from '../../../../../kubernetes/api/meta/conditions.js'
-import { matchesLabels } from '../../../../../kubernetes/api/meta/labels.js'
-import { matchesNodeSelector, matchesRequiredNodeAffinity } from '../../../../../kubernetes/api/meta/node-selector.js'
-import { tolerationOf } from '../../../../../kubernetes/api/meta/tolerations.js'
 import { isPodTerminal } from '../../../../../kubernetes/api/pods/phase.js'
-import { type AffinityTerm, podInfoOf, queryOf } from '../../../../../kubernetes/api/scheduling/pod-info.js'
-import { resourcesOf } from '../../../../../kubernetes/api/scheduling/resources.js'
-import type { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '../../../../../kubernetes/api/types/core-v1.js'
+import { podRequests, resourcesOf } from '../../../../../kubernetes/api/scheduling/resources.js'
+import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, PodAffinityTerm } from '../../../../../kubernetes/api/types/core-v1.js'
 import { claimNames } from '../../../../../kubernetes/api/volumes/claim-users.js'
 import { isSame } from '../same.js'
+import { admits, allows, areNear, requiredTerms, selects, sharesPort, tolerationFor, untolerated, wantsNode } from './fit.js'
 import { type History, type Life, lagMsMax } from './history.js'
 import { ignoredPreferences } from './preferences.js'
 import { isTerminating, nameOf, unless } from './rule.js'
 
-const hostPortsOf = ({ spec }: Pod): number[] =>
-  (spec?.containers ?? []).flatMap(({ ports = [] }) => ports.flatMap((port) => port.hostPort ?? []))
-const sharesPort = (a: Pod, b: Pod): boolean => hostPortsOf(a).some((port) => hostPortsOf(b).includes(port))
 const boundMs = (life: Life<Pod>): number => life.firstMs(({ spec }) => spec?.nodeName)
-
-const tolerates = ({ spec }: Pod, node: Node, ...effects: readonly string[]): boolean =>
-  (node.spec?.taints ?? []).every((taint) => !effects.includes(taint.effect) || tolerationOf(spec?.tolerations, taint))
-
-function admits(pod: Pod, node: Node): boolean {
-  const cordon = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }
-  const isClosed = node.spec?.unschedulable && !tolerationOf(pod.spec?.tolerations, cordon)
-  return !isClosed && tolerates(pod, node, 'NoSchedule', 'NoExecute') && matchesRequiredNodeAffinity(pod, node)
-}
 
 const nodeLifeOf = ({ spec }: Pod, cluster: History): Life<Node> | undefined =>
   cluster.lives<Node>('Node').findLast(({ first }) => nameOf(first) === spec?.nodeName)
@@ -50,19 +35,22 @@ const domainOf = (name: string | undefined, key: string, nodes: readonly Node[])
   nodes.find((one) => nameOf(one) === name)?.metadata.labels?.[key]
 
 function* affinities({ pod, node, nodes, sinceMs, certain, possible }: Binding): Iterable<string> {
-  const info = podInfoOf(pod)
-  const isNear = ({ topologyKey }: AffinityTerm, other: Pod): boolean =>
-    topologyKey in (node.metadata.labels ?? {}) &&
-    domainOf(other.spec?.nodeName, topologyKey, nodes) === node.metadata.labels?.[topologyKey]
+  const isNear = (term: PodAffinityTerm, { spec }: Pod): boolean =>
+    areNear(
+      term,
+      node,
+      nodes.find((one) => nameOf(one) === spec?.nodeName),
+    )
   for (const life of certain) {
-    const versions = life.since(sinceMs).map(podInfoOf)
-    const isRepelled = info.requiredAntiAffinity.some((term) => isNear(term, life.last) && versions.every((one) => term.matches(one, {})))
-    const repels = podInfoOf(life.last).requiredAntiAffinity.some((term) => isNear(term, life.last) && term.matches(info, {}))
-    if (isRepelled || repels) yield `is bound beside ${nameOf(life.last)}, against an anti-affinity`
+    const { last } = life
+    const isAlwaysSelected = (term: PodAffinityTerm): boolean => life.since(sinceMs).every((one) => selects(term, pod, one))
+    const isRepelled = requiredTerms(pod, 'podAntiAffinity').some((term) => isNear(term, last) && isAlwaysSelected(term))
+    const repels = requiredTerms(last, 'podAntiAffinity').some((term) => isNear(term, last) && selects(term, last, pod))
+    if (isRepelled || repels) yield `is bound beside ${nameOf(last)}, against an anti-affinity`
   }
-  const terms = info.requiredAffinity
-  const meetsTerms = (other: Pod): boolean => terms.every((term) => term.matches(podInfoOf(other), {}))
-  if (terms.length === 0 || meetsTerms(pod)) return
+  const terms = requiredTerms(pod, 'podAffinity')
+  const meetsTerms = (other: Pod): boolean => terms.every((term) => selects(term, pod, other))
+  if (meetsTerms(pod)) return
   const partners = possible.filter((life) => life.since(sinceMs).some(meetsTerms)).map(({ last }) => last)
   if (!terms.every((term) => partners.some((other) => !other.spec?.nodeName || isNear(term, other))))
     yield 'is bound away from the pods of its affinity'
@@ -76,8 +64,7 @@ function* spread({ pod, node, nodes, sinceMs, certain, possible }: Binding): Ite
   for (const { topologyKey, labelSelector, maxSkew } of constraints) {
     const own = node.metadata.labels?.[topologyKey]
     if (own === undefined) yield `is bound to a node without the label ${topologyKey}`
-    const isCounted = (other: Pod): boolean =>
-      other.metadata.namespace === pod.metadata.namespace && matchesLabels(queryOf(labelSelector), other.metadata.labels)
+    const isCounted = (other: Pod): boolean => selects({ labelSelector }, pod, other)
     const eligible = nodes.filter((one) => admits(pod, one) && constraints.every((each) => one.metadata.labels?.[each.topologyKey]))
     const isIn = (domain: string | undefined, { last }: Life<Pod>): boolean => domainOf(last.spec?.nodeName, topologyKey, nodes) === domain
     const here = certain
@@ -102,7 +89,7 @@ function* volumes({ pod, node, sinceMs, certain }: Binding, cluster: History): I
       .filter(({ spec }) => spec?.volumeName)
     const reaches = ({ first, versions }: Life<PersistentVolume>): boolean =>
       claims.some(({ spec }) => spec?.volumeName === nameOf(first)) &&
-      versions.some(({ spec }) => !spec?.nodeAffinity?.required || matchesNodeSelector(spec.nodeAffinity.required, node))
+      versions.some(({ spec }) => allows(spec?.nodeAffinity?.required, node))
     const isExclusive = claims.every(({ spec }) => spec?.accessModes?.includes('ReadWriteOncePod'))
     const isInUse = certain.some(({ last }) => last.metadata.namespace === namespace && claimNames(last).includes(name))
     yield* unless({
@@ -156,16 +143,14 @@ export function* wrongRemoval(pod: Pod, before: Pod, cluster: History): Iterable
   const neighbours = others.filter(({ last }) => last.spec?.nodeName === pod.spec?.nodeName)
   const isEvicting = (node: Node): boolean =>
     (node.spec?.taints ?? []).some((taint) => {
-      const seconds = life.versions.map(({ spec }) =>
-        Number((tolerationOf(spec?.tolerations, taint) ?? { tolerationSeconds: 0 }).tolerationSeconds),
-      )
+      const seconds = life.versions.map((one) => Number((tolerationFor(one, taint) ?? { tolerationSeconds: 0 }).tolerationSeconds))
       const isExact = cluster.isCalm(pod) && cluster.hasTrueClocks
       return (
         taint.effect === 'NoExecute' && seconds.some((one) => (isExact ? cluster.timeMs - life.createdMs : Infinity) >= 1000 * (one - 1))
       )
     })
   const isShort = (resource: string) => (): boolean => {
-    const mostOf = ({ versions }: Life<Pod>): number => Math.max(...versions.map((one) => podInfoOf(one).requests.get(resource) ?? 0))
+    const mostOf = ({ versions }: Life<Pod>): number => Math.max(...versions.map((one) => podRequests(one).get(resource) ?? 0))
     const total = [life, ...neighbours].reduce((sum, one) => sum + mostOf(one), 0)
     return nodes.some((node) => total > (resourcesOf(node.status?.allocatable).get(resource) ?? 0))
   }
@@ -175,8 +160,8 @@ export function* wrongRemoval(pod: Pod, before: Pod, cluster: History): Iterable
         ({ first: { spec } }) => !spec?.nodeName && spec?.preemptionPolicy !== 'Never' && (spec?.priority ?? 0) > (pod.spec?.priority ?? 0),
       ),
     DeletionByTaintManager: () => nodes.some(isEvicting),
-    TaintToleration: () => nodes.some((node) => !tolerates(life.first, node, 'NoExecute')),
-    NodeAffinity: () => nodes.some((node) => !matchesRequiredNodeAffinity(pod, node)),
+    TaintToleration: () => nodes.some((node) => untolerated(life.first, node, 'NoExecute').length > 0),
+    NodeAffinity: () => nodes.some((node) => !wantsNode(pod, node)),
     NodePorts: () => neighbours.some(({ last }) => sharesPort(pod, last)),
     OutOfcpu: isShort('cpu'),
     OutOfmemory: isShort('memory'),

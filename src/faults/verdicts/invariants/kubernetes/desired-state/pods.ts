@@ -1,15 +1,8 @@
 /** A pod is scheduled if it fits a node, and is evicted from a node that it does not tolerate. */
 import { conditionIs } from '../../../../../kubernetes/api/meta/conditions.js'
-import { matchesNodeSelector, matchesRequiredNodeAffinity } from '../../../../../kubernetes/api/meta/node-selector.js'
 import type { ApiObject } from '../../../../../kubernetes/api/meta/object.js'
 import { controllerOf } from '../../../../../kubernetes/api/meta/owner-references.js'
-import { tolerationOf } from '../../../../../kubernetes/api/meta/tolerations.js'
 import { isPodTerminal } from '../../../../../kubernetes/api/pods/phase.js'
-import { isPortTaken } from '../../../../../kubernetes/api/scheduling/host-ports.js'
-import { NodeInfo } from '../../../../../kubernetes/api/scheduling/node-info.js'
-import { type AffinityTerm, meetsAll, type PodInfo, podInfoOf } from '../../../../../kubernetes/api/scheduling/pod-info.js'
-import { constraint, countSpreads, hasKeys, hasRoom } from '../../../../../kubernetes/api/scheduling/spread.js'
-import { untoleratedTaint } from '../../../../../kubernetes/api/scheduling/taints.js'
 import type { Job } from '../../../../../kubernetes/api/types/batch-v1.js'
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '../../../../../kubernetes/api/types/core-v1.js'
 import type { StorageClass } from '../../../../../kubernetes/api/types/storage-v1.js'
@@ -17,9 +10,10 @@ import { claimNames, isOwnClaim } from '../../../../../kubernetes/api/volumes/cl
 import { selectedNodeAnnotation } from '../../../../../kubernetes/api/volumes/matching.js'
 import type { ClusterState } from '../../cluster-state.js'
 import { isActive, isReady } from '../pods.js'
-import { extendedRequestsOf, offersDevices } from './devices.js'
+import { offersDevices } from './devices.js'
+import { allows, fits, hostsOf, tolerationFor } from './fit.js'
 import type { History } from './history.js'
-import { controlledBy, isTerminating, type Rules } from './rule.js'
+import { controlledBy, isTerminating, nameOf, type Rules } from './rule.js'
 
 export const jobFinalizer = 'batch.kubernetes.io/job-tracking'
 
@@ -51,38 +45,8 @@ export function hasUsableClaims(pod: Pod, node: Node, cluster: ClusterState): bo
     const isProvidable = provisioner === 'kubernetes.io/host-path' && volumeBindingMode === 'WaitForFirstConsumer' && !selector
     if (!volumeName) return isProvidable && !pod.spec?.nodeName && !claim.metadata.annotations?.[selectedNodeAnnotation]
     const { hostPath, nodeAffinity } = cluster.get<PersistentVolume>('PersistentVolume', undefined, volumeName)?.spec ?? {}
-    return claim.status?.phase === 'Bound' && hostPath && (!nodeAffinity?.required || matchesNodeSelector(nodeAffinity.required, node))
+    return claim.status?.phase === 'Bound' && hostPath && allows(nodeAffinity?.required, node)
   })
-}
-
-/** The nodes, each with those of the pods that take room on it. */
-export function nodesWith(pods: readonly Pod[], cluster: ClusterState): NodeInfo[] {
-  const podsOn = ({ metadata }: Node): Pod[] => pods.filter((pod) => pod.spec?.nodeName === metadata.name && !isPodTerminal(pod))
-  return cluster.all<Node>('Node').map((node) => new NodeInfo(node, podsOn(node).map(podInfoOf)))
-}
-
-export function fits(pod: PodInfo, node: NodeInfo, nodes: readonly NodeInfo[]): boolean {
-  const { spec } = pod.pod
-  if (!matchesRequiredNodeAffinity(pod.pod, node.node) || untoleratedTaint(node.node.spec?.taints, spec?.tolerations)) return false
-  if (pod.hostPorts.some((port) => isPortTaken(node.hostPorts, port))) return false
-  const requests = [...pod.requests].filter(([name]) => !extendedRequestsOf(pod.pod).some(([extended]) => extended === name))
-  if (requests.some(([name, amount]) => amount + (node.requested.get(name) ?? 0) > (node.allocatable.get(name) ?? 0))) return false
-  const placed = nodes.flatMap((host) => [...host.pods.values()].map((other) => ({ other, host })))
-  const isNear = ({ topologyKey }: AffinityTerm, host: NodeInfo): boolean =>
-    topologyKey in node.labels && host.labels[topologyKey] === node.labels[topologyKey]
-  const repels = (from: PodInfo, to: PodInfo, host: NodeInfo): boolean =>
-    from.requiredAntiAffinity.some((term) => isNear(term, host) && term.matches(to, undefined))
-  if (placed.some(({ other, host }) => repels(pod, other, host) || repels(other, pod, host))) return false
-  const partners = placed.filter(({ other }) => meetsAll(pod.requiredAffinity, other, undefined))
-  // The first of a group of pods with an affinity to each other can go anywhere.
-  const isFirst = partners.length === 0 && meetsAll(pod.requiredAffinity, pod, undefined)
-  const isMet = (term: AffinityTerm): boolean => (isFirst ? isNear(term, node) : partners.some(({ host }) => isNear(term, host)))
-  if (!pod.requiredAffinity.every(isMet)) return false
-  const constraints = (spec?.topologySpreadConstraints ?? [])
-    .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule')
-    .map((one) => constraint(one, pod.labels))
-  const spreads = countSpreads(constraints, pod, nodes)
-  return hasKeys(node.labels, constraints) && spreads.every((spread) => hasRoom(spread, pod, node.labels[spread.constraint.key] ?? ''))
 }
 
 /** As upstream, the scheduler nominates the chosen node, and waits for ten minutes before it reports that no volume was provisioned. */
@@ -93,6 +57,8 @@ function awaitsProvisioner(pod: Pod, cluster: ClusterState): boolean {
   return pod.status?.nominatedNodeName !== undefined && claims.some(isRequested)
 }
 
+const priorityOf = ({ spec }: Pod): number => spec?.priority ?? 0
+
 function* unscheduled(pod: Pod, cluster: History): Iterable<string> {
   if (pod.spec?.schedulerName !== 'default-scheduler' || pod.spec.schedulingGates?.length || awaitsProvisioner(pod, cluster)) return
   // A pod is not queued until its resource claims exist.
@@ -102,15 +68,14 @@ function* unscheduled(pod: Pod, cluster: History): Iterable<string> {
   const others = cluster.all<Pod>('Pod').filter((other) => other !== pod && !isPodTerminal(other))
   // The scheduler keeps room for a nominated pod.
   if (others.some(({ spec, status }) => status?.nominatedNodeName && !spec?.nodeName)) return
-  const info = podInfoOf(pod)
-  const nodes = nodesWith(others, cluster)
-  for (const node of nodes) {
-    if (!hasUsableClaims(pod, node.node, cluster) || !offersDevices(node.node, pod, cluster)) continue
-    const superiors = [...node.pods.values()].filter(({ priority }) => priority >= info.priority)
-    const cleared = new NodeInfo(node.node, superiors)
-    if (fits(info, node, nodes)) yield `is not scheduled, although it fits ${node.name}`
-    else if (pod.spec.preemptionPolicy !== 'Never' && fits(info, cleared, nodes.with(nodes.indexOf(node), cleared)))
-      yield `is not scheduled, although it can preempt pods on ${node.name}`
+  const hosts = hostsOf(others, cluster)
+  for (const [at, host] of hosts.entries()) {
+    const { node } = host
+    if (!hasUsableClaims(pod, node, cluster) || !offersDevices(node, pod, cluster)) continue
+    const cleared = { node, pods: host.pods.filter((other) => priorityOf(other) >= priorityOf(pod)) }
+    if (fits(pod, host, hosts)) yield `is not scheduled, although it fits ${nameOf(node)}`
+    else if (pod.spec.preemptionPolicy !== 'Never' && fits(pod, cleared, hosts.with(at, cleared)))
+      yield `is not scheduled, although it can preempt pods on ${nameOf(node)}`
   }
 }
 
@@ -125,7 +90,7 @@ function* pod(owner: Pod, cluster: History): Iterable<string> {
   const node = cluster.get<Node>('Node', undefined, spec.nodeName)
   if (!node) return
   for (const taint of node.spec?.taints ?? []) {
-    const toleration = tolerationOf(spec.tolerations, taint)
+    const toleration = tolerationFor(owner, taint)
     const mayStay = taint.effect !== 'NoExecute' || (toleration && (toleration.tolerationSeconds ?? 60) >= 60)
     if (!mayStay) yield `is not evicted by the taint ${taint.key} of ${spec.nodeName}`
   }

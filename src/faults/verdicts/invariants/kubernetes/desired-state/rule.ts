@@ -2,6 +2,7 @@
 import { conditionIs } from '../../../../../kubernetes/api/meta/conditions.js'
 import { type LabelQuery, matchesLabels } from '../../../../../kubernetes/api/meta/labels.js'
 import type { ApiObject } from '../../../../../kubernetes/api/meta/object.js'
+import { controllerOf } from '../../../../../kubernetes/api/meta/owner-references.js'
 import type { Job } from '../../../../../kubernetes/api/types/batch-v1.js'
 import type { PodSpec, ResourceQuota } from '../../../../../kubernetes/api/types/core-v1.js'
 import type { ClusterState } from '../../cluster-state.js'
@@ -37,6 +38,14 @@ export const selected = <T extends ApiObject>(query: LabelQuery, objects: readon
 
 export const controlledBy = <T extends ApiObject>({ metadata: { uid = '' } }: ApiObject, groupKind: string, cluster: ClusterState): T[] =>
   cluster.controlledBy<T>(uid, groupKind)
+
+/** Checks adoption and release among `all`. */
+export function ownership<T extends ApiObject>(owner: ApiObject, query: LabelQuery, all: readonly T[]): Iterable<string> {
+  const live = all.filter((object) => !isTerminating(object))
+  const owned = live.filter((object) => controllerOf(object)?.uid === owner.metadata.uid)
+  const wanted = selected(query, live).filter((object) => owned.includes(object) || !controllerOf(object))
+  return differences({ 'what it owns': [owned.map(nameOf), wanted.map(nameOf)] })
+}
 
 /** Whether admission may refuse what the owner creates: a quota is used up or demands requests, or the pods name something missing. */
 export function mayBeRefused(owner: ApiObject, pod: PodSpec | undefined, cluster: ClusterState): boolean {

@@ -7,13 +7,15 @@ import { describeObject } from '../../cluster-state.js'
 import type { Finding } from '../../invariant.js'
 import type { Write } from '../idempotence.js'
 import { isSame } from '../same.js'
+import { earlyTimeOut } from './deployments.js'
 import { missingDevices, wrongAllocation } from './devices.js'
 import type { History } from './history.js'
 import { wrongCounts } from './jobs.js'
+import { wrongUsage } from './limits.js'
 import { wrongOrigin } from './origins.js'
 import { wrongPlacement, wrongRemoval } from './placement.js'
 import { wrongStatus } from './pod-status.js'
-import { earlyAvailability, earlyTimeOut, wrongUsage } from './workloads.js'
+import { earlyAvailability } from './replica-sets.js'
 
 function* podWrite(pod: Pod, before: Pod, cluster: History): Iterable<string> {
   const node = before.spec?.nodeName ? undefined : cluster.get<Node>('Node', undefined, pod.spec?.nodeName ?? '')
