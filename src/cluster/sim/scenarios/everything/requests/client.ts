@@ -11,7 +11,8 @@ import { current, disposable, names, type Step } from './draw.js'
 import { encode } from './encode.js'
 import { Fixtures, limited, type WebhookServer } from './fixtures.js'
 import { acquireTimes, type Request, resourceOf, type Setting, type Subject } from './request.js'
-import { type Exchange, objectProblem, type State, targetIn } from './rules.js'
+import { objectProblem } from './rules.js'
+import { type Exchange, type State, targetIn } from './transition.js'
 
 const invariant: CommitLogInvariant = 'ResponseIsJustified'
 const retryMs = { first: 50, max: 2_000 }

@@ -3,8 +3,8 @@ import type { Random } from '../../../../../base/random.js'
 import { limited, type Refill } from './fixtures.js'
 import { flawsOf } from './flaws.js'
 import { acquireTimes, type Fields, leader, type Request, type Setting, type Subject, type Verb, widgetVersions } from './request.js'
-import { budgeted, graceSeconds, invalidLabel, longValue } from './rules.js'
 import { drawServiceSpec } from './services.js'
+import { budgeted, graceSeconds, invalidLabel, longValue } from './transition.js'
 import { denied, locked } from './webhooks.js'
 
 export const names: readonly string[] = ['a', 'b', denied]

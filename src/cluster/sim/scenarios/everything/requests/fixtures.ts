@@ -3,7 +3,7 @@ import * as api from '../../../../../kubernetes/client/resources.js'
 import { isNotFound } from '../../../../../kubernetes/client/status-error.js'
 import type { User } from '../../controllers/user.js'
 import { leader, payloadOf, resourceOf, type Setting, type Subject, widgetVersions } from './request.js'
-import { budgeted } from './rules.js'
+import { budgeted } from './transition.js'
 
 export interface WebhookServer {
   readonly url: string

@@ -1,7 +1,8 @@
 /** A generated request to the API as data. All kinds have the same few fields, so the same rules apply to them. */
-import { isRecord } from '../../../../../base/records.js'
+
 import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
 import * as api from '../../../../../kubernetes/client/resources.js'
+import { valueAt } from '../../../../../kubernetes/why/links/sites.js'
 
 export type Subject = 'ConfigMap' | 'Job' | 'Namespace' | 'Pod' | 'Service' | 'Widget'
 type Patch = 'merge' | 'strategic' | 'json' | 'apply' | 'status'
@@ -102,9 +103,6 @@ export function pathsOf({ apiVersion, kind }: Pick<KubeObject, 'apiVersion' | 'k
   const value = kind.startsWith('Widget') ? ['spec', payloadOf(apiVersion)] : builtIn
   return { app: ['metadata', 'labels', 'app'], value, finalizers: ['metadata', 'finalizers'], phase: ['status', 'phase'] }
 }
-
-export const valueAt = (root: unknown, path: readonly string[]): unknown =>
-  path.reduce((at, name) => (isRecord(at) ? at[name] : undefined), root)
 
 export function fieldsOf(object: KubeObject): Fields {
   const entries = Object.entries(pathsOf(object)).map(([name, path]) => [name, valueAt(object, path)])

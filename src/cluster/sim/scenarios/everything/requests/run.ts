@@ -8,7 +8,7 @@ import type { CommitLog } from '../commit-log.js'
 import type { Run } from '../run.js'
 import { describeStep, RequestClient, type Stage } from './client.js'
 import { drawSteps } from './draw.js'
-import type { State } from './rules.js'
+import type { State } from './transition.js'
 import { webhookUrl } from './webhooks.js'
 
 const recoveryMsMax = 90_000
