@@ -2,7 +2,8 @@
  * Sends generated requests, one at a time, to a store that has recovered from the faults. Each has exactly one correct result, which naive
  * models predict. Restarts, snapshots and changes of the members come in between, so the state must also survive those.
  *
- * A write's outcome can still be unknown after an election, or on a follower that catches up by a snapshot. The rest is then skipped.
+ * A write's outcome can still be unknown after an election, or on a follower that catches up by a snapshot. The model then cannot go on,
+ * so the run is inconclusive.
  */
 import { sleep } from '../../../../base/clock.js'
 import { codeOf } from '../../../../base/errors.js'
@@ -60,13 +61,13 @@ export async function administer(run: Run): Promise<void> {
   const drawn = steps.flatMap(([step, times]) => Array.from({ length: Math.floor(times + random.float()) }, () => step))
   const upsets = countUpsets(run)
   try {
-    for (const step of [...random.shuffle(drawn), writeAsClient]) {
+    for (const step of [...random.shuffle(drawn), writeAsClient, compareReplicas]) {
       upsets.count = 0
       await step(admin)
     }
-    for (const name of run.sim.replicas) await compareReplica(admin, name)
   } catch (error) {
     if (codeOf(error) !== 'LeaderChanged' || upsets.count === 0) throw error
+    run.options.reporter.unchecked("A write with an unknown outcome ended the comparison of the store's responses with a model")
     await cleanUp(admin)
   }
   await compareHashes(run)
@@ -82,6 +83,10 @@ function countUpsets({ sim, members }: Run): { count: number } {
     views.set(now.id, now)
   })
   return upsets
+}
+
+async function compareReplicas(admin: Administrator): Promise<void> {
+  for (const name of admin.run.sim.replicas) await compareReplica(admin, name)
 }
 
 async function compareReplica(admin: Administrator, name: string): Promise<void> {

@@ -1,10 +1,10 @@
 /** Takes the allocators to their limits after the faults: the ends of each range, a range that is full or added, and a quota that fills. */
-import { messageOf } from '../../../../base/errors.js'
 import { ApiError } from '../../../../kubernetes/api/meta/status.js'
 import type { ResourceQuota, Service, ServiceSpec } from '../../../../kubernetes/api/types/core-v1.js'
 import * as api from '../../../../kubernetes/client/resources.js'
 import { User } from '../controllers/user.js'
 import { checkAllocations } from './allocations.js'
+import { mustSucceed } from './probes.js'
 import type { Run } from './run.js'
 
 const options = { namespace: 'default' }
@@ -17,13 +17,9 @@ const codeOf = (error: unknown): number | undefined | Promise<never> =>
   error instanceof ApiError ? error.status.code : Promise.reject(error)
 
 export async function probeAllocation(run: Run): Promise<void> {
-  const problem = await problemOf(run)
-    .then((found) => found ?? endpointsProblem(run))
-    .catch(messageOf)
-  if (problem) run.fail({ invariant: 'AllocationsMatchServices', objects: ['without faults'], message: problem })
+  await mustSucceed(run, 'AllocationsMatchServices', async () => (await problemOf(run)) ?? endpointsProblem(run))
   checkAllocations(run)
-  const charges = await chargesProblem(run).catch(messageOf)
-  if (charges) run.fail({ invariant: 'ResponseIsJustified', objects: ['without faults'], message: charges })
+  await mustSucceed(run, 'ResponseIsJustified', () => chargesProblem(run))
 }
 
 async function problemOf(run: Run): Promise<string | undefined> {

@@ -13,7 +13,7 @@ import type { Transport } from '../../../../kubernetes/client/transport.js'
 import { decodeWatch } from '../../../../kubernetes/client/watch-stream.js'
 import type { CommitLog } from './commit-log.js'
 import { checkedList, type Listing } from './lists.js'
-import { mustSucceed, type Probe } from './probes.js'
+import { mustSucceed, type Probe, untilServersAreCurrent } from './probes.js'
 import type { Run } from './run.js'
 import { usualCompactionMs } from './shape.js'
 import { describeView, drawView, isCustom, nextEvent, type View, versionOf } from './views.js'
@@ -29,6 +29,7 @@ interface Prober extends Run {
 }
 
 export async function probeReads(prober: Prober): Promise<void> {
+  await untilServersAreCurrent(prober)
   // The probes that wait for seconds would cost too much with controllers and nodes.
   const isCheap = prober.shape.slice?.controllers.length === 0
   const lists = Array.from({ length: isCheap ? 16 : 4 }, () => pastList(prober))

@@ -1,6 +1,7 @@
 /** The administrator's requests for keys, watches, leases, alarms and sessions. */
 import { sleep } from '../../../../../base/clock.js'
 import type { NestedTxn, NestedTxnResult, StoreEvent, WatchItem, WriteId } from '../../../../../store/protocol.js'
+import { stallMs } from '../shape.js'
 import { type Administrator, mustBe, refuse, type Session } from './administrator.js'
 import { bounds, hasPut, leaseIds, put, tooLarge, txnOf, writesTwice } from './draw.js'
 import { utf8Order, within } from './naive-store.js'
@@ -89,6 +90,8 @@ export async function watch(admin: Administrator): Promise<void> {
   const closed = new Promise<object>((resolve) => ended.signal.addEventListener('abort', () => resolve({})))
   const take = (item: WatchItem): boolean => events.push(...item.events) >= 0
   const name = random.pick(admin.run.sim.replicas)
+  const { clock } = admin.run.sim.context
+  const began = clock.monotonic()
   const service = await admin.current(name)
   const watching = service.watch(params, { send: async (item) => void take(item), trySend: take, close, closed }, '')
   if (first < keys.compacted)
@@ -100,18 +103,19 @@ export async function watch(admin: Administrator): Promise<void> {
   watching.catch(close)
   await write(admin)
   await admin.current(name)
-  await sleep(admin.run.sim.context.clock, 1)
+  await sleep(clock, 1)
   const selected = keys
     .events(first)
     .flat()
     .filter(({ type, item }) => within(item.key, params) && !without.includes(type))
-  // A replica ends its watches while it has no leader.
-  if (!ended.signal.aborted)
-    mustBe(
-      params,
-      events,
-      selected.map((event) => (params.previous ? event : { ...event, previous: undefined })),
-    )
+  const wanted = selected.map((event) => (params.previous ? event : { ...event, previous: undefined }))
+  // A replica ends its watches once it has been stalled or without a leader for some time. What they sent until then must still be right.
+  const mayHaveEnded = ended.signal.aborted && clock.monotonic() - began >= stallMs
+  mustBe(
+    params,
+    { events, hasEnded: ended.signal.aborted },
+    { events: mayHaveEnded ? wanted.slice(0, events.length) : wanted, hasEnded: mayHaveEnded },
+  )
   close()
   await watching
 }

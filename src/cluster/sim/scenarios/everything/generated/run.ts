@@ -2,6 +2,7 @@
 import { sleep } from '../../../../../base/clock.js'
 import { programmingErrorOf } from '../../../../../base/programming-error.js'
 import type { Plan } from '../../../../../faults/plan/plan.js'
+import { violationsOfBusy } from '../../../../../faults/rest/check.js'
 import { tasksOfActors } from '../../../../../faults/rest/tasks.js'
 import { describeObject } from '../../../../../faults/verdicts/invariants/cluster-state.js'
 import { defaultBounds, type Finding, type Invariant } from '../../../../../faults/verdicts/invariants/invariant.js'
@@ -117,8 +118,10 @@ export class DesiredState {
     for (const violation of violations) sim.violated(violation)
     mustHold(violations)
     this.#hasRecovered = sim.context.clock.monotonic() >= this.#faultsEndMs
-    if (this.#hasRecovered && this.#cluster.recoveredMs === Number.POSITIVE_INFINITY && (await areCachesCurrent(this.#run)))
+    if (this.#hasRecovered && this.#cluster.recoveredMs === Number.POSITIVE_INFINITY) {
+      await untilCachesAreCurrent(this.#run)
       this.#cluster.recoveredMs = sim.context.clock.monotonic()
+    }
     if (this.#hasRecovered && this.#mayBudgetsBeStale) this.#mayBudgetsBeStale = !(await recountBudgets(this.#run))
   }
 
@@ -191,8 +194,9 @@ function isMissedByBudgets({ type, object, previous }: ObjectChange): boolean {
   )
 }
 
-async function areCachesCurrent({ sim: { context, supervisor } }: Parts): Promise<boolean> {
-  return (await laggingActors({ context, clock: context.clock, supervisor }, defaultBounds.reactionMs)).length === 0
+/** Call it after the faults. Rejects with code 'Violated' if a cache does not catch up. */
+async function untilCachesAreCurrent({ sim: { context, supervisor } }: Parts): Promise<void> {
+  mustHold(violationsOfBusy(await laggingActors({ context, clock: context.clock, supervisor }, defaultBounds.convergenceMs)))
 }
 
 /** Gives up after a few attempts, because no other request depends on this one. */
@@ -233,7 +237,8 @@ async function patchAll(run: Parts, resource: ResourceType, body: object, isChos
 /** Resolves with whether there are budgets, and each will now be recounted from caches that have all earlier changes. */
 async function recountBudgets(run: Parts): Promise<boolean> {
   const budgets = (): KubeObject[] => run.log.objectsAt(podDisruptionBudgets.kind, run.log.revision).filter(isGenerated)
-  if (budgets().length === 0 || !(await areCachesCurrent(run))) return false
+  if (budgets().length === 0) return false
+  await untilCachesAreCurrent(run)
   const nowMs = run.sim.context.clock.now()
   await patchAll(run, podDisruptionBudgets, touched(nowMs))
   return budgets().every(({ metadata }) => metadata.annotations?.['touched'] === String(nowMs))
@@ -273,6 +278,6 @@ export async function runGenerated(run: Run, user: User, themes: readonly ThemeN
   await patchAll(run, cronJobs, { spec: { suspend: true } })
   await rules.untilMet()
   // A controller that saw a patch before the events that it has yet to receive would count the old state.
-  await areCachesCurrent(run)
+  await untilCachesAreCurrent(run)
   for (const [resource, body] of lastPatches) await patchAll(run, resource, body)
 }
