@@ -105,8 +105,6 @@ export interface ComponentSettings {
   readonly hasProxies: boolean
   readonly hasDns: boolean
   readonly controllersOff: readonly string[]
-  /** The volume binder acts as it does for real pods, whatever the runtime. For a simulation without nodes. */
-  readonly hasRealBinder?: boolean
   /** Passed to every controller. */
   readonly controllerSettings: {
     readonly rootCa?: string
@@ -119,7 +117,6 @@ export interface ComponentSettings {
     readonly disableForceDetach?: boolean
     readonly endpointsPerSliceMax?: number
     readonly legacyTokenUnusedMs?: number
-    readonly collectedResources?: readonly string[]
     readonly autoscaling?: {
       readonly periodMs?: number
       readonly downscaleWindowMs?: number

@@ -10,9 +10,11 @@ import type { RaftInspector, StoreInspector } from './raft-probe.js'
 import type { RarePaths } from './rare-paths/switches.js'
 import type { Surroundings } from './surroundings.js'
 import type { TreeOptions } from './tree.js'
-import type { SimFolders } from './volume-folders.js'
 
 export type StoreService = Parameters<NonNullable<StorePorts['serveEtcd']>>[1]
+
+/** The folders of provisioned volumes, by path. A scenario makes a folder busy to fail its removal. */
+export type SimFolders = Map<string, { readonly mode: number; isBusy?: boolean }>
 
 export interface SimulatedPorts {
   bind(spec: StartSpec): ActorBinding

@@ -28,6 +28,8 @@ export interface TreeOptions {
   readonly store?: Readonly<Record<string, unknown>> | undefined
   /** Overrides the settings of the API server (apiserver/protocol.ts). */
   readonly apiServer?: ApiServerSettings | undefined
+  /** @internal Overrides the settings of controllers, by name. */
+  readonly controllers?: Readonly<Record<string, object>> | undefined
   /** The settings that upstream's component flags control (config/settings.ts). */
   readonly components?: ComponentSettings | undefined
   /**
@@ -75,9 +77,11 @@ export function treeOf(options: TreeOptions): SupervisorSpec {
     const first = (Number(name.split('-')[1] ?? 1) - 1) % replicas
     return { ...options.apiServer, replicas: [...names.slice(first), ...names.slice(0, first)] }
   }
-  const configured = withSettings(options.takesShortcuts ? shortcutTree(pruned) : pruned, ({ role, name }) =>
-    role === 'store-replica' ? options.store : role === 'apiserver' ? apiServerOf(name) : kubelets.get(name),
-  )
+  const configured = withSettings(options.takesShortcuts ? shortcutTree(pruned) : pruned, ({ role, name }) => {
+    if (role === 'store-replica') return options.store
+    if (role === 'apiserver') return apiServerOf(name)
+    return role === 'controller' ? options.controllers?.[name] : kubelets.get(name)
+  })
   if (part === 'cluster') return options.hasMetrics ? withMetrics(configured, kubernetesVersion) : configured
   return {
     ...configured,

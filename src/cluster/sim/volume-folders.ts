@@ -1,14 +1,6 @@
 /** The folders of provisioned volumes in a simulation. They have no content. */
-
-/** By path. A scenario makes a folder busy to fail its removal. */
-export type SimFolders = Map<string, { readonly mode: number; isBusy?: boolean }>
-
-/** The controllers' port of this name. */
-interface VolumeFolders {
-  create(path: string, mode: number): Promise<void>
-  locate(volumeDirectory: string, path: string): Promise<string>
-  remove(volumeDirectory: string, path: string): Promise<void>
-}
+import type { VolumeFolders } from '../../kubernetes/controllers/framework/controller.js'
+import type { SimFolders } from './ports.js'
 
 export function volumeFoldersIn(folders: SimFolders): VolumeFolders {
   return {

@@ -39,7 +39,7 @@ import { pickMinority } from './liveness/minority.js'
 import { storeMustServe } from './liveness/store.js'
 import { mustPass, type Scenario, type ScenarioOptions } from './scenario.js'
 import { fewestVoters, recovered } from './store/checks.js'
-import { watchMembers } from './store/members.js'
+import { unwatchedMembers, watchMembers } from './store/members.js'
 
 /** The time allowed for recovery. A replica that has crashed repeatedly waits up to 12 s for its restart, and may then have to rejoin. */
 const recoveryMs = 30_000
@@ -57,8 +57,9 @@ export const everything: Scenario = {
     const plan = options.plan ?? drawPlan(sim, options.seed, shape)
     const restored = new AbortController()
     // A slice's only replica leaves Raft nothing to decide.
-    const signal = shape.slice ? AbortSignal.abort() : restored.signal
-    const members = watchMembers(sim, { signal, hasLyingDisk: lyingReplicaOf(plan.steps) !== undefined })
+    const members = shape.slice
+      ? unwatchedMembers(sim)
+      : watchMembers(sim, { signal: restored.signal, hasLyingDisk: lyingReplicaOf(plan.steps) !== undefined })
     const components = await loadComponents(options.mutants)
     await untilViolation(sim, members, (fail) => {
       const run: Run = { sim, options, shape, log, members, components, fail }

@@ -36,8 +36,6 @@ interface ControllerEnvironment {
   readonly followsHints?: boolean
 }
 
-const realBinder: PrivateSettings = { simulatesPods: false, createsVolumeFolders: true }
-
 /** Returns the enabled controllers. Those with triggers start on demand, and are followed by the activator that starts them. */
 export function controllerWorkers(settings: ClusterSettings, environment: ControllerEnvironment, powerLossObstacle?: string): WorkerSpec[] {
   const { pki, directory, prefills } = environment
@@ -52,10 +50,7 @@ export function controllerWorkers(settings: ClusterSettings, environment: Contro
     ...(settings.skipsMinReady ? { skipsMinReady: true } : {}),
     ...(apisOn.length > 0 ? { apisOn } : {}),
   }
-  const available = {
-    ...privateSettingsOf(settings, pki, directory),
-    ...(components?.hasRealBinder ? realBinder : powerLossObstacle && { powerLossObstacle }),
-  }
+  const available = { ...privateSettingsOf(settings, pki, directory), ...(powerLossObstacle && { powerLossObstacle }) }
   const isEnabled = (definition: ControllerDefinition): boolean => {
     const { name, requiresApi, requiresSetting } = definition
     const isTurnedOff = components?.controllersOff.includes(name)

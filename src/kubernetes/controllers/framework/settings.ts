@@ -27,8 +27,6 @@ export interface ControllerSettings extends Versioned {
   readonly endpointsPerSliceMax?: number
   /** How long an auto-generated token Secret may go unused (--legacy-service-account-token-clean-up-period). */
   readonly legacyTokenUnusedMs?: number
-  /** The only resources that the garbage collector watches, such as 'pods'. No flag sets this. Default: all. */
-  readonly collectedResources?: readonly string[]
   /** The parent directory of dynamically provisioned volumes. Without it no volume is provisioned. */
   readonly volumeDirectory?: string
   /** A folder of the user's that gets new volumes instead. It can hold other files too. */

@@ -114,10 +114,8 @@ const nameOf = ({ resource, group }: { resource: string; group: string }) => `${
 const typeKey = ({ apiVersion, kind }: Pick<Identity, 'apiVersion' | 'kind'>): string => `${apiVersion} ${kind}`
 const typeKeyOf = (resource: DiscoveredResource): string => typeKey({ apiVersion: apiVersionOf(resource), kind: resource.kind })
 
-function isCollected({ settings }: ControllerKit, { verbs, ...one }: DiscoveredResource): boolean {
-  const isChosen = !ignored.has(nameOf(one)) && settings.collectedResources?.includes(one.resource) !== false
-  return isChosen && ['delete', 'list', 'watch'].every((verb) => verbs.includes(verb))
-}
+const isCollected = ({ verbs, ...one }: DiscoveredResource): boolean =>
+  !ignored.has(nameOf(one)) && ['delete', 'list', 'watch'].every((verb) => verbs.includes(verb))
 
 /** Runs discovery periodically, and keeps one monitor for each resource that supports list, watch and delete. */
 async function syncMonitors(kit: ControllerKit, state: State): Promise<void> {
@@ -137,7 +135,7 @@ async function syncMonitors(kit: ControllerKit, state: State): Promise<void> {
       const hasNewType = allVersions.some((one) => !state.served.has(typeKeyOf(one)))
       if (failures.length === 0) state.served.clear()
       for (const resource of allVersions) state.served.set(typeKeyOf(resource), resource)
-      const wanted = resources.filter((one) => isCollected(kit, one))
+      const wanted = resources.filter(isCollected)
       for (const resource of wanted)
         if (state.monitors.get(nameOf(resource))?.resource.version !== resource.version) startMonitor(kit, state, resource)
       // After a partial discovery failure, a missing resource may still exist.

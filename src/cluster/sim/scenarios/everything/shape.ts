@@ -55,15 +55,20 @@ const cycle: readonly Shape['kind'][] = [
 const rewinds = ['reset', 'restore', 'none'] as const
 const electionTicks = 10
 export const usualCompactionMs = 300_000
+/** When a replica of the store alone counts as stalled. */
+export const stallMs = 600
 const tinyHistory = { revisionsAtStart: 10, keptMs: 400, trimEveryMs: 200, eventsMin: 3, eventsMax: 12 }
 /** With `etcd`, a replica hands its service to the simulator. One request can exceed the quota. */
-const storeAlone = { progressMs: 300, stallMs: 600, quotaBytes: 3_000_000, etcd: { host: '', port: 0, clientUrls: {} } }
+const storeAlone = { progressMs: 300, stallMs, quotaBytes: 3_000_000, etcd: { host: '', port: 0, clientUrls: {} } }
 /** An API server without the work that seldom matters to a controller: authorization, and priority and fairness. */
 const plainApiServer = {
   skipsPolicies: true,
   authorizers: [{ type: 'AlwaysAllow' }],
   flowControl: { fairness: false, readsMax: 0, writesMax: 0 },
 } as const
+
+/** Without nodes, the binder can have the settings that it gets for real containers. */
+const binderOfRealPods = { simulatesPods: false, createsVolumeFolders: true, powerLossObstacle: undefined }
 
 /** Returns the seed's kind of run, and how many runs of that kind come before it. A seed that is no number gets a random place. */
 function turnOf(seed: string): { readonly kind: Shape['kind']; readonly turn: number } {
@@ -97,7 +102,8 @@ export function shapeOf(seed: string): Shape {
     apiServers,
     spreadsApiServers: true,
     prefills: slice !== undefined || random.chance(0.8),
-    components: { ...(slice ? componentsOf(slice) : controllerComponents()), hasRealBinder: !hasKubelets },
+    components: slice ? componentsOf(slice) : controllerComponents(),
+    controllers: hasKubelets ? undefined : { 'persistentvolume-binder-controller': binderOfRealPods },
     apiServer: {
       compactionMs: random.pick([500, 2_000, usualCompactionMs]),
       ...(isOfControllers && random.chance(0.8) && plainApiServer),

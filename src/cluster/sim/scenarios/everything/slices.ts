@@ -6,7 +6,7 @@ import { type ControllerName, controllerNames } from '../../../../kubernetes/con
 import type { ComponentSettings } from '../../../config/options.js'
 import { controllerComponents } from '../controllers/components.js'
 import type { User } from '../controllers/user.js'
-import { controllersOf, kindsOf, type ThemeName, themes } from './generated/themes.js'
+import { controllersOf, type ThemeName, themes } from './generated/themes.js'
 import { twoQuotas } from './quota-task.js'
 
 export type Task = (user: User) => Promise<void>
@@ -115,12 +115,6 @@ export const slices: readonly Slice[] = [api, services, workloads, volumes, batc
 /** Whether the slice has a scheduler and kubelets. */
 export const hasNodes = (slice: Slice): boolean => slice.themes.some((name) => themes[name].needsNodes)
 
-/** The resources that own objects or get owners although no workload names them. */
-const alwaysCollected = [
-  ...['pods', 'replicasets', 'jobs', 'controllerrevisions', 'endpointslices'],
-  ...['persistentvolumeclaims', 'resourceclaims', 'nodes', 'leases'],
-]
-
 /** Returns the settings that turn off all components that the slice does not need. */
 export function componentsOf(slice: Slice): ComponentSettings {
   const running: readonly ControllerName[] = [
@@ -130,9 +124,5 @@ export function componentsOf(slice: Slice): ComponentSettings {
     ...(hasNodes(slice) ? (['node-lifecycle-controller'] as const) : []),
   ]
   const controllersOff = controllerNames.filter((name) => !running.includes(name))
-  const all = controllerComponents()
-  // Otherwise a third of the slice's requests would be the garbage collector's lists and watches of empty resources.
-  const collectedResources = [...alwaysCollected, ...kindsOf(slice.themes).map(({ resource }) => resource)]
-  const controllerSettings = { ...all.controllerSettings, collectedResources }
-  return { ...all, hasScheduler: hasNodes(slice), hasKubelets: hasNodes(slice), controllersOff, controllerSettings }
+  return { ...controllerComponents(), hasScheduler: hasNodes(slice), hasKubelets: hasNodes(slice), controllersOff }
 }

@@ -1,38 +1,15 @@
 /** Makes random calls of the controllers' work queue, on a clock of its own, and compares each result with a naive model. */
-import type { Clock, Timer } from '../../../../base/clock.js'
+
 import { createRandom, type Random } from '../../../../base/random.js'
 import { ranks } from '../../../../kubernetes/client/causes.js'
 import type { createWorkQueue, WorkQueue } from '../../../../kubernetes/client/workqueue.js'
+import { createTimeline, type Timeline } from '../../timeline.js'
+import { must } from '../must.js'
 
 const calls = 600
 const keys = ['a', 'b', 'c']
 /** Upstream's backoff, with a token bucket that is small enough to run out. */
 const limits = { itemDelayMsMin: 5, itemDelayMsMax: 1_000, overallPerSecond: 4, overallBurst: 4 }
-
-class SteppedClock implements Clock {
-  #now = 0
-  readonly #timers = new Set<{ readonly at: number; readonly run: () => void }>()
-  readonly now = (): number => this.#now
-  readonly monotonic = this.now
-  readonly every = (): Timer => ({ cancel() {} })
-
-  after(delayMs: number, run: () => void): Timer {
-    const timer = { at: this.#now + delayMs, run }
-    this.#timers.add(timer)
-    return { cancel: () => void this.#timers.delete(timer) }
-  }
-
-  advance(ms: number): void {
-    const end = this.#now + ms
-    for (;;) {
-      const [next] = [...this.#timers].filter(({ at }) => at <= end).sort((a, b) => a.at - b.at)
-      this.#now = next?.at ?? end
-      if (!next) return
-      this.#timers.delete(next)
-      next.run()
-    }
-  }
-}
 
 interface KeyModel {
   isWanted: boolean
@@ -47,26 +24,38 @@ interface KeyModel {
 
 class QueueCheck {
   readonly #random: Random
-  readonly #clock = new SteppedClock()
+  readonly #timeline: Timeline
   readonly #queue: WorkQueue
   readonly #keys = new Map(keys.map((key): [string, KeyModel] => [key, { isWanted: false, isTaken: false, failures: 0 }]))
   #bucket = { tokens: limits.overallBurst, at: 0 }
 
-  constructor(random: Random, create: typeof createWorkQueue) {
-    this.#random = random
-    this.#queue = create(this.#clock, limits)
+  constructor(seed: string, create: typeof createWorkQueue) {
+    this.#random = createRandom(seed)
+    // The queue's timers start no promises, so an event need not wait for any.
+    this.#timeline = createTimeline({ seed, turn: (run) => run() })
+    this.#queue = create(this.#timeline.clock, limits)
+  }
+
+  #now(): number {
+    return this.#timeline.clock.monotonic()
+  }
+
+  /** Virtual time moves only from one event to the next, so this adds one at the end. */
+  async #advance(virtualMs: number): Promise<void> {
+    this.#timeline.clock.after(virtualMs, () => {})
+    await this.#timeline.run(() => false, { virtualMs })
   }
 
   async run(): Promise<void> {
     await this.#checkTriggers()
     for (let left = calls; left > 0; left--) {
       if (this.#queue.size > 0 && this.#random.chance(0.3)) await this.#take()
-      else this.#call(...this.#random.pick([...this.#keys]))
+      else await this.#call(...this.#random.pick([...this.#keys]))
       this.#compare()
     }
     this.#queue.shutDown()
     this.#queue.add('a')
-    must((await this.#queue.next()) === undefined, 'hand out no key after its shutdown')
+    must((await this.#queue.next()) === undefined, 'must hand out no key after its shutdown')
   }
 
   /** A key that comes back keeps the cause of its reconcile. A deadline explains it better than a poll does. */
@@ -83,22 +72,25 @@ class QueueCheck {
       await queue.next()
       comeBack(key)
       queue.done(key)
-      this.#clock.advance(1_000)
-      must(queue.size === 1 && (await queue.next()) === key, `hand out a key again after a ${key}`)
+      await this.#advance(1_000)
+      must(queue.size === 1 && (await queue.next()) === key, `must hand out a key again after a ${key}`)
       const { trigger, rank } = queue.triggerOf(key) ?? {}
       const type = { deadline: 'timer', retry: 'retry' }[key] ?? 'event'
-      must(trigger?.source === source && trigger.type === type && (rank === ranks.deadline) === (key === 'deadline'), `explain a ${key}`)
+      must(
+        trigger?.source === source && trigger.type === type && (rank === ranks.deadline) === (key === 'deadline'),
+        `must explain a ${key}`,
+      )
       queue.done(key)
     }
   }
 
   async #take(): Promise<void> {
     const model = this.#keys.get((await this.#queue.next()) ?? '')
-    must(model?.isWanted && !model.isTaken, 'hand out only a key that was added and has no worker')
+    must(model?.isWanted && !model.isTaken, 'must hand out only a key that was added and has no worker')
     Object.assign(model, { isWanted: false, isTaken: true, postponedAt: undefined, reported: undefined })
   }
 
-  #call(key: string, model: KeyModel): void {
+  async #call(key: string, model: KeyModel): Promise<void> {
     const queue = this.#queue
     const delayMs = this.#random.pick([0, 3, 50, 700, 45_000, 70_000])
     const ways = model.isTaken ? ['add', 'delay', 'wait', 'retry', 'retry', 'retry', 'postpone', 'done'] : ['add', 'add', 'delay', 'wait']
@@ -109,7 +101,7 @@ class QueueCheck {
     } else if (way === 'delay') {
       queue.addAfter(key, delayMs)
       this.#delay(model, delayMs, 'timer')
-    } else if (way === 'wait') this.#wait(this.#random.pick([1, 3, 50, 700, 31_000]))
+    } else if (way === 'wait') await this.#wait(this.#random.pick([1, 3, 50, 700, 31_000]))
     else if (way === 'forget') {
       queue.forget(key)
       model.failures = 0
@@ -117,7 +109,7 @@ class QueueCheck {
   }
 
   #finish(key: string, model: KeyModel, way: string): void {
-    const now = this.#clock.now()
+    const now = this.#now()
     if (way === 'postpone') {
       this.#queue.postpone(key, 50)
       model.postponedAt = now + 50
@@ -134,15 +126,15 @@ class QueueCheck {
   }
 
   #delay(model: KeyModel, delayMs: number, kind: string): void {
-    const at = this.#clock.now() + delayMs
+    const at = this.#now() + delayMs
     if (delayMs === 0) model.isWanted = true
     else model.timerAt = Math.min(at, model.timerAt ?? at)
     if (delayMs > 0 && at < (model.reported?.at ?? at + 1)) model.reported = { at, kind }
   }
 
-  #wait(ms: number): void {
-    this.#clock.advance(ms)
-    const isDue = (at: number | undefined): boolean => at !== undefined && at <= this.#clock.now()
+  async #wait(ms: number): Promise<void> {
+    await this.#advance(ms)
+    const isDue = (at: number | undefined): boolean => at !== undefined && at <= this.#now()
     for (const model of this.#keys.values()) {
       model.isWanted ||= isDue(model.timerAt) || isDue(model.postponedAt)
       if (isDue(model.timerAt)) Object.assign(model, { timerAt: undefined, reported: undefined })
@@ -151,24 +143,19 @@ class QueueCheck {
 
   #compare(): void {
     const models = [...this.#keys]
-    must(this.#queue.size === models.filter(([, one]) => one.isWanted && !one.isTaken).length, 'hold exactly the keys that are due')
+    must(this.#queue.size === models.filter(([, one]) => one.isWanted && !one.isTaken).length, 'must hold exactly the keys that are due')
     must(
       models.every(([key, { failures }]) => this.#queue.failures(key) === failures),
-      'count the failures of each key',
+      'must count the failures of each key',
     )
     const kinds = models.flatMap(([, { isTaken, postponedAt, reported }]) => [
       ...(isTaken || postponedAt !== undefined ? ['work'] : []),
       ...(reported ? [reported.kind] : []),
     ])
     const tasks = this.#queue.tasks().map(({ kind }) => kind)
-    must(tasks.sort().join() === kinds.sort().join(), `report the tasks [${kinds}] to the barrier, not [${tasks}]`)
+    must(tasks.sort().join() === kinds.sort().join(), `must report the tasks [${kinds}] to the barrier, not [${tasks}]`)
   }
 }
 
-function must(condition: unknown, duty: string): asserts condition {
-  if (!condition) throw new Error(`must ${duty}`)
-}
-
 /** Rejects at the first wrong result. */
-export const fuzzWorkQueue = (seed: string, create: typeof createWorkQueue): Promise<void> =>
-  new QueueCheck(createRandom(seed), create).run()
+export const fuzzWorkQueue = (seed: string, create: typeof createWorkQueue): Promise<void> => new QueueCheck(seed, create).run()

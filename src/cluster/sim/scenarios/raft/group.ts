@@ -4,6 +4,7 @@
  * history of all members, and each step against rules.ts.
  */
 import { createRandom, type Random } from '../../../../base/random.js'
+import { createMemoryStorage, type MemoryStorage } from '../../../../store/raft/memory-storage.js'
 import { createRaftNode, type RaftNode, type SubmitResult } from '../../../../store/raft/node.js'
 import {
   type ConfState,
@@ -15,15 +16,15 @@ import {
   type StorageApply,
   type StorageResponse,
 } from '../../../../store/raft/types.js'
-import { createLogDisk, type LogDisk } from './log-disk.js'
-import { type ConfigChange, checked, must } from './rules.js'
+import { must } from '../must.js'
+import { type ConfigChange, checked } from './rules.js'
 
 type Ready = ReturnType<RaftNode['ready']>
 
 /** Only a member's disk survives a crash. */
 export interface Member {
   readonly id: NodeId
-  disk: LogDisk
+  disk: MemoryStorage
   /** Undefined while the member is down. */
   node: RaftNode | undefined
   /** Pending writes and applies, oldest first. Without asyncStorageWrites, a Ready moves from `writing` to `applying`. */
@@ -39,8 +40,9 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
 export interface GroupOptions extends Partial<Parameters<typeof createRaftNode>[0]> {
-  /** Replaces the production core, for example with a mutant. */
+  /** These replace the production code, for example with a mutant. */
   readonly createNode?: typeof createRaftNode
+  readonly createStorage?: typeof createMemoryStorage
 }
 
 export class RaftGroup {
@@ -76,7 +78,7 @@ export class RaftGroup {
   add(id: NodeId, configuration: ConfState): void {
     this.members.set(id, {
       id,
-      disk: createLogDisk(configuration),
+      disk: (this.options.createStorage ?? createMemoryStorage)({ members: configuration }),
       node: undefined,
       writing: [],
       applying: [],
@@ -88,7 +90,7 @@ export class RaftGroup {
   }
 
   /** Restarts a member with another disk. */
-  replaceDisk(id: NodeId, disk: LogDisk): void {
+  replaceDisk(id: NodeId, disk: MemoryStorage): void {
     this.crash(id)
     this.member(id).disk = disk
     this.start(id)
@@ -114,7 +116,7 @@ export class RaftGroup {
     member.machine = { applied: snapshot.index, members: snapshot.members, data: decodeMachine(snapshot.data) }
     member.commitSeen = 0
     this.#starts += 1
-    const { createNode = createRaftNode, ...options } = this.options
+    const { createNode = createRaftNode, createStorage: _, ...options } = this.options
     const random = this.random.fork(`node ${id} start ${this.#starts}`)
     member.node = checked(createNode({ electionTicks: 5, ...options, id }, member.disk, random))
     this.check(member)
@@ -253,7 +255,9 @@ export class RaftGroup {
     )
       return
     member.disk.createSnapshot(applied, members, encoder.encode(JSON.stringify(data)))
+    const firstIndex = Math.max(member.disk.firstIndex(), applied - keep + 1)
     member.disk.compact(Math.max(applied - keep, 0))
+    must(member.disk.firstIndex() === firstIndex, `the compacted log of member ${id} must start at ${firstIndex}`)
     this.check(member)
   }
 

@@ -1,7 +1,8 @@
 /** Checks a Raft group's liveness after its faults. A timeout hides most such bugs, so a group that has a leader must work without ticks. */
 import type { ConfState, NodeId } from '../../../../store/raft/types.js'
+import { must } from '../must.js'
 import type { Member, RaftGroup } from './group.js'
-import { must, votersOf } from './rules.js'
+import { votersOf } from './rules.js'
 
 const ticksMax = 400
 

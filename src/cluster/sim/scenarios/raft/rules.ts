@@ -4,13 +4,10 @@
  */
 import type { RaftNode } from '../../../../store/raft/node.js'
 import type { Append, ConfState, InstallSnapshot, Message, NodeId, PreVote, Vote } from '../../../../store/raft/types.js'
+import { must } from '../must.js'
 
 export type ConfigChange = Parameters<RaftNode['applyConfigChange']>[0]
 type RaftState = ReturnType<RaftNode['inspect']>
-
-export function must(condition: unknown, message: string): asserts condition {
-  if (!condition) throw new Error(message)
-}
 
 interface Before extends Pick<RaftState, 'role' | 'term' | 'vote' | 'leader' | 'electionElapsed' | 'transferee' | 'members'> {
   readonly commit: number
@@ -266,6 +263,7 @@ function ofLeader(step: Step, message: Message): () => void {
     if (to === now.id) return
     if (progress.state !== 'snapshot')
       step.must(progress.isPaused || progress.inflights.full || progress.next > now.log.lastIndex, 'fill its window')
-    if (to === now.transferee && progress.match === now.log.lastIndex) step.must(step.sent({ type: 'timeoutNow', to }), 'hand over')
+    const mayLead = to === now.transferee && progress.match === now.log.lastIndex
+    step.must(step.sent({ type: 'timeoutNow' }) === mayLead, 'hand over exactly if the transferee has its whole log')
   }
 }

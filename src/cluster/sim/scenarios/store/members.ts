@@ -27,6 +27,11 @@ export interface WatchOptions {
 
 const aboutDisks: readonly string[] = ['MonotoneTerm', 'VoteOnce', 'CommittedIsDurable']
 
+/** For a run in which Raft has nothing to decide. Without a listener, the replicas save the work of building views. */
+export function unwatchedMembers({ replicas }: ScenarioContext): Members {
+  return { names: replicas, leader: () => undefined, views: new Map(), violations: [], onRise() {}, broken: new Promise(() => {}) }
+}
+
 export function watchMembers({ context, replicas, raft, store, violated }: ScenarioContext, options: WatchOptions = {}): Members {
   const monitor = createRaftMonitor()
   const views = new Map<string, RaftView>()
@@ -54,8 +59,7 @@ export function watchMembers({ context, replicas, raft, store, violated }: Scena
     store.stopAssertions()
     fail(new CodedError('Violated', describeViolation(first), { details: { violations: [first] } }))
   }
-  // Without a listener, the replicas build no views.
-  if (!options.signal?.aborted) raft.onView(check)
+  raft.onView(check)
   return {
     names: replicas,
     views,
