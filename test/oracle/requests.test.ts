@@ -49,7 +49,6 @@ t.test('upstream meets the rules for generated requests', { skip: noOracle, time
     webhooks: { url, caBundle: btoa(pki.caCertificate) },
     hasControllers: false,
     hasOtherWriters: false,
-    failingMsMax: 0,
   }
 
   async function runClient(index: number): Promise<void> {
@@ -82,7 +81,7 @@ t.test('upstream meets the rules for generated requests', { skip: noOracle, time
     const requests = new RequestClient({ ...stage, observe }, setting, steps)
     await requests.prepare()
     await sleep(2_000)
-    await requests.run([])
+    await requests.run(steps)
     await requests.cleanUp(true)
   }
   await Promise.all(Array.from({ length: clientsCount }, (_, index) => t.resolves(runClient(index), `client ${index}`)))

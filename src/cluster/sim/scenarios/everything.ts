@@ -32,6 +32,7 @@ import { prepareRewind } from './everything/rewinds.js'
 import { type Run, untilViolation } from './everything/run.js'
 import { shapeOf, usualCompactionMs } from './everything/shape.js'
 import { StoreClients } from './everything/store-clients.js'
+import { checkStoredText } from './everything/stray-values.js'
 import { playVolumeLives } from './everything/volumes/run.js'
 import { deploy, deploymentName, prepareSlice, runWorkloads, scale } from './everything/workloads.js'
 import { clusterMustServe } from './liveness/cluster.js'
@@ -129,6 +130,7 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
   })
   log.stopFollowing()
   await mustRest(run, plan)
+  checkStoredText(run)
   checkAllocations(run)
   if (rewind) {
     await rewind()

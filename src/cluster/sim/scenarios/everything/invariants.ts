@@ -37,6 +37,11 @@ export const commitLogInvariants = [
     source: 'Kubernetes docs, "Controllers", and the pages of each kind',
   },
   {
+    name: 'NoStrayValues',
+    description: 'No stored object, Event or response has the text of a missing value, such as "undefined" or "NaN".',
+    source: 'Kubernetes API conventions, on human-readable messages',
+  },
+  {
     name: 'LeaseLastsItsTtl',
     description: "A key with one of the store's leases is not deleted before the TTL has passed since the last renewal.",
     source: 'etcd API guarantees, lease APIs',

@@ -7,6 +7,7 @@ import type { Transport } from '../../../../../kubernetes/client/transport.js'
 import type { User } from '../../controllers/user.js'
 import { mustHold } from '../../scenario.js'
 import type { CommitLogInvariant } from '../invariants.js'
+import { strayValueIn } from '../stray-values.js'
 import { current, disposable, names, type Step } from './draw.js'
 import { encode } from './encode.js'
 import { Fixtures, limited, type WebhookServer } from './fixtures.js'
@@ -26,15 +27,26 @@ export interface Stage {
   readonly hasControllers: boolean
   /** Whether a controller may change the client's objects. */
   readonly hasOtherWriters: boolean
-  /** How long a request may keep failing because of faults. */
-  readonly failingMsMax: number
   /** Returns the namespace's state now, and a function that returns all its states from now until that call. */
   observe(): Promise<{ readonly state: State; statesSince(): Promise<readonly State[]> }>
+}
+
+/** What excuses a request that fails. Without faults, nothing does. */
+export interface Faults {
+  /** A fault can cause these codes, and any of 500 or above. */
+  readonly injectedCodes: readonly number[]
+  /** How long a request may keep failing. */
+  readonly failingMsMax: number
 }
 
 const isRequest = (action: Step['action']): action is Request => 'verb' in action
 
 const mayWrite = ({ verb, flaw, dryRun }: Request): boolean => verb !== 'get' && !flaw && !dryRun
+
+function addWritten(objects: Set<string>, request: Request): void {
+  const { verb, subject, name } = request
+  if (mayWrite(request)) for (const one of verb === 'deletecollection' ? names : [name]) objects.add(`${subject}/${one}`)
+}
 
 export const describeStep = ({ namespace }: Setting, { action }: Step): string => `in ${namespace}: ${JSON.stringify(action)}`
 
@@ -45,8 +57,10 @@ export class RequestClient {
   readonly #subjects: ReadonlySet<Subject>
   readonly #hasLimits: boolean
   readonly #fixtures: Fixtures
-  /** The objects with a write that overlaps others, or whose outcome is unknown. Such a write can take effect at any later time. */
+  /** The objects with a write whose outcome is unknown. Such a write can take effect at any later time. */
   readonly #inDoubt = new Set<string>()
+  /** The objects that the requests in progress may write. */
+  readonly #contested = new Set<string>()
   /** How many requests were sent, and how many of them the servers have certainly finished. */
   readonly #counts = { sent: 0, finished: 0 }
 
@@ -76,17 +90,20 @@ export class RequestClient {
       await user.retry(`${name} responds`, async () => (await transport.request(read)).status === 200)
   }
 
-  /** Rejects with code 'Violated' at the first wrong response. A fault can cause the `injectedCodes`, so those prove nothing. */
-  async run(injectedCodes: readonly number[]): Promise<void> {
+  /** Takes some of the client's steps. Rejects with code 'Violated' at the first wrong response. */
+  async run(steps: readonly Step[], faults?: Faults): Promise<void> {
     const running: Promise<void>[] = []
-    for (const step of this.#steps) {
-      if (running.length === 0) await sleep(this.#stage.user.sim.context.clock, step.pauseMs)
-      if (step.prelude && !targetIn((await this.#stage.observe()).state, this.#setting, step.prelude)) {
-        if (running.length > 0) this.#doubt(step.prelude)
-        await this.#take({ ...step, action: step.prelude }, injectedCodes)
+    for (const step of steps) {
+      if (running.length === 0) {
+        this.#contested.clear()
+        await sleep(this.#stage.user.sim.context.clock, step.pauseMs)
       }
-      if (isRequest(step.action) && step.overlaps) this.#doubt(step.action)
-      const done = this.#take(step, injectedCodes)
+      if (step.prelude && !targetIn((await this.#stage.observe()).state, this.#setting, step.prelude)) {
+        if (running.length > 0) addWritten(this.#contested, step.prelude)
+        await this.#take({ ...step, action: step.prelude }, faults)
+      }
+      if (isRequest(step.action) && step.overlaps) addWritten(this.#contested, step.action)
+      const done = this.#take(step, faults)
       // Promise.all() below reports its failure.
       done.catch(() => {})
       running.push(done)
@@ -113,26 +130,21 @@ export class RequestClient {
     if (deletesDefinition && this.#subjects.has('Widget')) await this.#fixtures.deleteDefinition()
   }
 
-  #doubt(request: Request): void {
-    const { verb, subject, name } = request
-    if (mayWrite(request)) for (const one of verb === 'deletecollection' ? names : [name]) this.#inDoubt.add(`${subject}/${one}`)
-  }
-
   /** Repeats a request until a response can be checked. */
-  async #take({ action, turn }: Step, injectedCodes: readonly number[]): Promise<void> {
-    const { user, servers, hasControllers, failingMsMax } = this.#stage
+  async #take({ action, turn }: Step, faults: Faults | undefined): Promise<void> {
+    const { user, servers, hasControllers } = this.#stage
     const { clock } = user.sim.context
     if ('refill' in action) return hasControllers || !this.#hasLimits ? undefined : this.#fixtures.refill(action.refill)
     if ('acquireTime' in action) return this.#fixtures.acquire(action.acquireTime)
     if (!isRequest(action)) return this.#subjects.has('Widget') ? this.#fixtures.storeIn(action.storageVersion) : undefined
-    const deadline = clock.monotonic() + failingMsMax
+    const deadline = clock.monotonic() + (faults?.failingMsMax ?? 0)
     for (let attempt = 0; ; attempt++) {
       const { name, transport } = servers[(turn + attempt) % servers.length] as Stage['servers'][number]
       const { code, problem } = await this.#send(transport, action)
-      if (code >= 500) this.#doubt(action)
+      if (code >= 500) addWritten(this.#inDoubt, action)
       if (!problem) return
       // A fault that serves reads from the past can meet the compaction.
-      const mayBeFault = code >= 500 || injectedCodes.includes(code) || (code === 410 && action.verb === 'get')
+      const mayBeFault = faults && (code >= 500 || faults.injectedCodes.includes(code) || (code === 410 && action.verb === 'get'))
       if (!mayBeFault || clock.monotonic() > deadline)
         mustHold([
           {
@@ -163,7 +175,7 @@ export class RequestClient {
     const body: KubeObject = headers['content-type']?.includes('json') ? JSON.parse(text) : { message: text }
     const { hasControllers } = this.#stage
     const exchange = { setting, request, code, body, hasControllers, hasWarning: 'warning' in headers, hasRival }
-    const problem = this.#check(exchange, await statesSince())
+    const problem = strayValueIn(text) ?? this.#check(exchange, await statesSince())
     const refusal = code >= 300 ? ` (${body['message']})` : ''
     return { code, problem: problem && `responded with ${code}${refusal} to ${JSON.stringify(request)}, but ${problem}` }
   }
@@ -175,11 +187,12 @@ export class RequestClient {
     const mayBeOvertaken = !mayWrite(request) && hasRival
     const isCollection = request.verb === 'deletecollection'
     const problems = (isCollection ? names : [request.name]).map((name) => {
-      const isAlone = !this.#stage.hasOtherWriters && !mayBeOvertaken && !this.#inDoubt.has(`${request.subject}/${name}`)
+      const hasOtherWrite = [this.#inDoubt, this.#contested].some((objects) => objects.has(`${request.subject}/${name}`))
+      const isAlone = !this.#stage.hasOtherWriters && !mayBeOvertaken && !hasOtherWrite
       return objectProblem({ ...exchange, request: { ...request, name } }, states, isAlone)
     })
     if (!isCollection || code < 300) return problems.find(Boolean)
-    this.#doubt(request)
+    addWritten(this.#inDoubt, request)
     return problems.includes(undefined) ? undefined : problems[0]
   }
 }

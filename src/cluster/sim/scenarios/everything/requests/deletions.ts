@@ -7,6 +7,7 @@ import {
   budgetOf,
   changeIn,
   conditionsOf,
+  detailsProblem,
   differenceOf,
   graceSeconds,
   isUnfinalized,
@@ -50,18 +51,15 @@ function finalizersAfter({ subject, policy }: Request, old: KubeObject): string[
 }
 
 /** A delete responds with the object, or with a Status if it is gone and its kind has no use for its last state. */
-function deleteResponseProblem({ request, code, body }: Transition, old: KubeObject, stays: boolean): string | undefined {
+function deleteResponseProblem(transition: Transition, old: KubeObject, stays: boolean): string | undefined {
+  const { request, code, body } = transition
   // Upstream responds with an empty object to a dry run that would remove the last finalizer.
   if (request.verb !== 'delete' || (request.dryRun && !stays && old.metadata.finalizers?.length)) return undefined
   const isStatus = !stays && request.subject !== 'Pod' && request.subject !== 'Service'
   const uid = body.metadata?.uid ?? valueAt(body, ['details', 'uid'])
   const seen = [code, body.kind, uid, stays && Boolean(body.metadata?.deletionTimestamp)]
-  return differenceOf('the response', seen, [
-    stays && request.policy === false ? 202 : 200,
-    isStatus ? 'Status' : old.kind,
-    old.metadata.uid,
-    stays,
-  ])
+  const wanted = [stays && request.policy === false ? 202 : 200, isStatus ? 'Status' : old.kind, old.metadata.uid, stays]
+  return differenceOf('the response', seen, wanted) ?? (isStatus ? detailsProblem(transition, old.metadata.uid) : undefined)
 }
 
 /** The first delete marks a namespace, and later ones change nothing until it is finalized. */

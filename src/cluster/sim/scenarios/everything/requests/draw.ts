@@ -1,4 +1,5 @@
 /** Draws the steps of one client. It works on one or two kinds, with three names and a few labels, so that its requests collide. */
+import { defined } from '../../../../../base/assert.js'
 import type { Random } from '../../../../../base/random.js'
 import { limited, type Refill } from './fixtures.js'
 import { flawsOf } from './flaws.js'
@@ -37,6 +38,9 @@ const verbsOf: Readonly<Record<Subject, readonly Verb[]>> = {
   Service: [...common, 'update', 'update', 'update', 'update'],
   Widget: [...common, 'apply', 'status'],
 }
+
+/** The verbs that create an absent object, and update one that exists. */
+const upsertOf: Partial<Record<Subject, readonly Verb[]>> = { ConfigMap: ['apply'], Widget: ['apply'], Service: ['update'] }
 
 function drawPodSpec(random: Random): object {
   const cpu = random.pick([undefined, '400m', '400m', '600m', '1001m'])
@@ -160,7 +164,7 @@ function sequelsOf({ verb, subject }: Request): readonly Verb[] {
   if (verb === 'delete' && subject === 'Namespace') return ['delete', 'update', 'update', 'merge']
   if (verb === 'bind') return ['status', 'delete']
   // Whatever was freed is asked for at once, from a server that may not know yet.
-  return verb.startsWith('delete') || verb === 'evict' ? ['create', 'create', 'delete'] : []
+  return verb.startsWith('delete') || verb === 'evict' ? ['create', 'create', 'delete', ...(upsertOf[subject] ?? [])] : []
 }
 
 /** The clients of one run differ in their first kind, so that together they cover most. */
@@ -182,6 +186,11 @@ export function drawSteps(random: Random, setting: Setting, durationMs: number):
     const prelude = 'verb' in action ? drawPrelude(random, setting, action) : undefined
     steps.push({ pauseMs, turn, overlaps: random.chance(overlapShare), action, prelude })
   }
+  /** Sends the last request to the next server too, at the same time. */
+  const addTwin = (): void => {
+    const last = { ...defined(steps.pop(), 'a twin follows a request'), prelude: undefined }
+    steps.push({ ...last, overlaps: true }, { ...last, turn: last.turn + 1 })
+  }
   while (steps.length < stepsCount) {
     const subject = random.pick(subjects)
     const name = random.pick(names)
@@ -200,6 +209,7 @@ export function drawSteps(random: Random, setting: Setting, durationMs: number):
       if (isFenced) add({ acquireTime: random.pick(acquireTimes) })
       const term = { holderIdentity: random.chance(0.85) ? leader : 'other', acquireTime: random.pick(acquireTimes) }
       add(isFenced ? { ...request, term } : drawVariant(random, request), pauseMs)
+      if (random.chance(request.verb === 'apply' ? 0.3 : 0.08)) addTwin()
       pauseMs = 0
       verbs = sequelsOf(request)
     } while (verbs.length > 0 && random.chance(0.7))

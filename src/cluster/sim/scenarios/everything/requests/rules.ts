@@ -2,9 +2,21 @@ import type { Pod } from '../../../../../kubernetes/api/types/core-v1.js'
 import { deletionProblem } from './deletions.js'
 import { refusalsOf } from './refusals.js'
 import { fieldsOf } from './request.js'
-import { changeIn, conditionsOf, differenceOf, type Exchange, isSelected, type State, type Transition, targetIn } from './transition.js'
+import {
+  changeIn,
+  conditionsOf,
+  detailsProblem,
+  differenceOf,
+  type Exchange,
+  isSelected,
+  type State,
+  type Transition,
+  targetIn,
+} from './transition.js'
 import { mark } from './webhooks.js'
 import { responseProblem, writeProblem } from './writes.js'
+
+const reasons: Readonly<Record<number, string>> = { 404: 'NotFound', 409: 'Conflict', 422: 'Invalid', 429: 'TooManyRequests' }
 
 /** Checks the verbs whose only warnings are those about a repeated key and about the pods of a Job. */
 function warningProblem({ request, hasWarning }: Transition): string | undefined {
@@ -13,10 +25,22 @@ function warningProblem({ request, hasWarning }: Transition): string | undefined
   return repeatsKey === undefined ? undefined : differenceOf('a warning', hasWarning, repeatsKey && fieldValidation !== 'Ignore')
 }
 
+/** Clients tell refusals apart by their reason. */
+function statusProblem(transition: Transition): string | undefined {
+  const { request, code, body, old } = transition
+  const { verb, flaw, isAstray, term } = request
+  if (flaw || isAstray || term || verb === 'deletecollection') return undefined
+  const exists = code === 409 && verb === 'create' && old
+  const reason = exists ? 'AlreadyExists' : reasons[code]
+  const wrongReason = reason && differenceOf('the Status', [body['code'], body['reason']], [code, reason])
+  return wrongReason ?? (exists || code === 404 ? detailsProblem(transition) : undefined)
+}
+
 function problemOf(transition: Transition): string | undefined {
   const { request, code, old, next } = transition
   const { must, may } = refusalsOf(transition)
-  if (code >= 300) return must.includes(code) || may.includes(code) ? changeIn(transition) : 'had no reason for that'
+  if (code >= 300)
+    return must.includes(code) || may.includes(code) ? (changeIn(transition) ?? statusProblem(transition)) : 'had no reason for that'
   if (must.length > 0) return `had to refuse it with ${[...new Set(must)].join(' or ')}`
   const warning = warningProblem(transition)
   if (warning) return warning

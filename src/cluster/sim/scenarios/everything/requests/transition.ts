@@ -106,5 +106,12 @@ export function isSelected({ request: { verb, fields }, old }: Transition): bool
 export const changeIn = ({ old, next }: Transition): string | undefined =>
   old?.metadata.resourceVersion === next?.metadata.resourceVersion ? undefined : 'changed the object'
 
+/** Checks that a Status names the request's object. Clients branch on these details, and kubectl waits for the uid to disappear. */
+export function detailsProblem({ setting, request, body }: Transition, uid?: string): string | undefined {
+  const { group, resource } = resourceOf(setting, request.subject)
+  const seen = ['name', 'group', 'kind', 'uid'].map((field) => valueAt(body, ['details', field]))
+  return differenceOf("the Status's details", seen, [nameOf(setting, request), group || undefined, resource, uid])
+}
+
 export const differenceOf = (what: string, seen: unknown, wanted: unknown): string | undefined =>
   isSame(seen, wanted) ? undefined : `${what} is ${JSON.stringify(seen)}, but must be ${JSON.stringify(wanted)}`

@@ -2,14 +2,25 @@
 import { conditionIs } from '../../../../../kubernetes/api/meta/conditions.js'
 import { labelSelectorQuery } from '../../../../../kubernetes/api/meta/labels.js'
 import { isPodTerminal } from '../../../../../kubernetes/api/pods/phase.js'
-import type { DaemonSet } from '../../../../../kubernetes/api/types/apps-v1.js'
+import type { ControllerRevision, DaemonSet } from '../../../../../kubernetes/api/types/apps-v1.js'
 import type { Node, Pod } from '../../../../../kubernetes/api/types/core-v1.js'
 import { nodeOf } from '../daemon-set-per-node.js'
 import { isActive, isReady } from '../pods.js'
+import { isSame } from '../same.js'
 import { untolerated, wantsNode } from './fit.js'
 import type { History } from './history.js'
-import { revisionHistory } from './revisions.js'
+import { templateOf } from './origins.js'
+import { areItsOwn, revisionHistory, revisionOf } from './revisions.js'
 import { beside, controlledBy, differences, isTerminating, mayBeRefused, nameOf, ownership, type Rules } from './rule.js'
+
+/** Only a pod that the DaemonSet has created is certain to have the labels of its revision. */
+function* updatedPods(set: DaemonSet, pods: readonly Pod[], cluster: History): Iterable<string> {
+  const revisions = controlledBy<ControllerRevision>(set, 'apps/ControllerRevision', cluster)
+  const current = revisions.filter((one) => isSame(templateOf(one), set.spec?.template))
+  if (current.length !== 1 || !areItsOwn(set, [...pods, ...revisions], cluster)) return
+  const updated = pods.filter((pod) => revisionOf(pod) === revisionOf(current[0] as ControllerRevision))
+  yield* differences({ updatedNumberScheduled: [set.status?.updatedNumberScheduled, updated.length] })
+}
 
 function* daemonSet(set: DaemonSet, cluster: History): Iterable<string> {
   const { metadata, spec, status } = set
@@ -48,6 +59,7 @@ function* daemonSet(set: DaemonSet, cluster: History): Iterable<string> {
   const ready = pods.filter(isReady).length
   if (pods.length === wanted.length)
     yield* differences({ numberReady: [status?.numberReady, ready], numberAvailable: [status?.numberAvailable, ready] })
+  if (pods.length === wanted.length) yield* updatedPods(set, pods, cluster)
   if (ready < pods.length) return
   yield* differences({ 'the number of its pods': [pods.length, wanted.length] })
   yield* revisionHistory(set, cluster)

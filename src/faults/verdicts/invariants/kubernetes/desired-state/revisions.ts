@@ -14,7 +14,7 @@ export const revisionOf = ({ metadata }: ApiObject): string | undefined => metad
 const annotationOf = ({ metadata }: ApiObject, name: string): number => Number(metadata.annotations?.[`deployment.kubernetes.io/${name}`])
 
 /** Whether the owner has created all of these, and has controlled them ever since. */
-function areItsOwn(owner: ApiObject, dependents: readonly ApiObject[], cluster: History): boolean {
+export function areItsOwn(owner: ApiObject, dependents: readonly ApiObject[], cluster: History): boolean {
   return dependents.every((one) => cluster.lifeOf(one).versions.every((version) => controllerOf(version)?.uid === owner.metadata.uid))
 }
 
