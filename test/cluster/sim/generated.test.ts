@@ -581,16 +581,18 @@ t.test('a read that a write has overtaken may return the new object, but not one
     overlaps,
     action: { verb: 'get', subject: 'ConfigMap', version: 'v1', name, fields: {} },
   })
+  const notFound = { code: 404, reason: 'NotFound', details: { name: 'a', kind: 'configmaps' } }
   const readDuring = (states: readonly object[][]) =>
     withUser((user) => {
       async function request({ path }: { path: string }) {
         await sleep(user.sim.context.clock, 10)
-        const [status, body] = path.includes('/configmaps/b') ? [200, object] : [404, { kind: 'Status' }]
+        const [status, body] = path.includes('/configmaps/b') ? [200, object] : [404, notFound]
         return { status, headers: { 'content-type': 'application/json' }, body: new TextEncoder().encode(JSON.stringify(body)) }
       }
       const observe = async () => ({ state: states[0], statesSince: async () => states })
-      const stage = { user, servers: [{ name: 'server', transport: { request } }], failingMsMax: 0, observe }
-      return new RequestClient(stage, { namespace: 'n' }, [read('b', true), read('a', false)]).run([])
+      const stage = { user, servers: [{ name: 'server', transport: { request } }], observe }
+      const steps = [read('b', true), read('a', false)]
+      return new RequestClient(stage, { namespace: 'n' }, steps).run(steps)
     })
   t.equal(await readDuring([[], [object]]), '')
   t.match(await readDuring([[]]), /had to refuse it with 404/)

@@ -169,6 +169,10 @@ export const controllerMutants = {
 } satisfies MutantTable
 
 export const schedulerMutants = {
+  'event-without-node': {
+    about: 'the Event of a scheduled pod names its node as "undefined"',
+    patches: [{ file: 'src/kubernetes/scheduler/scheduler.ts', find: 'this.#bound($entry, $node)', replace: 'this.#bound($entry)' }],
+  },
   'fit-not-checked': {
     about: 'pods are bound to nodes that have no room for them',
     patches: [

@@ -32,6 +32,7 @@ const occupant = (s: Script, priority: number) =>
 const volume = (s: Script, more: Fields = {}) =>
   s.put('v1', 'PersistentVolume', { name: 'v' }, { spec: { capacity, ...more }, status: { phase: 'Available' } })
 
+const ofRevision = (hash: string) => ({ ...labels, 'controller-revision-hash': hash })
 const daemonPod = (s: Script, more: Fields) => s.pod('p', { labels, ...ownedBy('DaemonSet', 'a'), spec: { nodeName: 'n' }, ...more })
 const indexedJob = (s: Script, more: Fields = {}) =>
   s.put('batch/v1', 'Job', own, { spec: { completionMode: 'Indexed', suspend: true, ...more } })
@@ -112,6 +113,17 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
     (s) => daemonPod(node(s).put('apps/v1', 'DaemonSet', own, { spec: selecting, status: { observedGeneration: 1 } }), terminating),
     /^desiredNumberScheduled is 0, but should be 1$/,
     (s) => daemonPod(s, { ...terminating, status: { phase: 'Succeeded' } }),
+  ],
+  'a DaemonSet counts an outdated pod as updated': [
+    'DaemonSet',
+    (s) => {
+      const counts = { desiredNumberScheduled: 1, currentNumberScheduled: 1, numberUnavailable: 1, updatedNumberScheduled: 1 }
+      const revision = { ...own, uid: 'r', labels: ofRevision('new'), ...ownedBy('DaemonSet', 'a') }
+      node(s).put('apps/v1', 'DaemonSet', own, { spec: selecting, status: { observedGeneration: 1, ...counts } })
+      daemonPod(s.put('apps/v1', 'ControllerRevision', revision, { data: { spec: selecting } }), { labels: ofRevision('old') })
+    },
+    /^updatedNumberScheduled is 1, but should be 0$/,
+    (s) => daemonPod(s, { labels: ofRevision('new') }),
   ],
   'a Job is idle': [
     'Job',
