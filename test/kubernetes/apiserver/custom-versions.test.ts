@@ -50,6 +50,28 @@ t.test('an apply in another version keeps a field that the webhook renames', asy
   t.strictSame((await harness.must(200, 'GET', `${all('v1')}/a`)).spec, { inv1: '2' })
 })
 
+t.test('an update in another version takes a field that the webhook renames from its manager', async (t) => {
+  const { harness, webhook, all, apply } = await serve(t, 'converted-0.example.com')
+  const inV2 = `${all('v2')}/a?fieldManager=second`
+  await harness.must(200, 'PATCH', inV2, { spec: { inv2: 'patched' } }, patchHeaders('merge'))
+  t.equal((await apply('v1', '1')).code, 409)
+  const read = await harness.must(200, 'GET', inV2)
+  const ownsPayload = ({ fieldsV1 }) => /f:inv/.test(JSON.stringify(fieldsV1))
+  const ownersIn = ({ metadata }) => metadata.managedFields?.filter(ownsPayload).map(({ manager }) => manager)
+  t.strictSame(ownersIn(read), ['second'])
+  const inV1 = `${all('v1')}/a?fieldManager=third`
+  const put = await harness.must(200, 'PUT', inV1, { ...read, apiVersion: 'converted-0.example.com/v1', spec: { inv1: 'put' } })
+  t.strictSame(ownersIn(put), ['third'])
+  await harness.must(200, 'PATCH', inV2, { spec: { inv2: 'again' } }, patchHeaders('merge'))
+  webhook.isDown = true
+  const untracked = await harness.must(200, 'PATCH', inV1, { spec: { inv1: 'stored' } }, patchHeaders('merge'))
+  t.strictSame(
+    [untracked.spec, ownersIn(untracked)],
+    [{ inv1: 'stored' }, undefined],
+    'as upstream, a failed conversion clears the managers',
+  )
+})
+
 t.test("an actor's patch gets a 500 while the webhook is down", async (t) => {
   const { harness, webhook, all } = await serve(t, 'converted-0.example.com')
   webhook.isDown = true

@@ -18,7 +18,7 @@ import { applyJsonPatch, equalJson } from '../../api/patch/json-patch.js'
 import { applyMergePatch } from '../../api/patch/merge-patch.js'
 import { printKind, printObject } from '../../api/patch/server-side-apply.js'
 import { applyStrategicMerge } from '../../api/patch/strategic-merge.js'
-import { withWebhookConversions } from '../custom-resources/apply-conversions.js'
+import { withWebhookConversions } from '../custom-resources/tracking-conversions.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { mediaTypeOf, unsupportedMediaType } from './body.js'
 import { pacedSteps, paceOf } from './pacing.js'
@@ -27,7 +27,8 @@ import type { UpdateRules } from './prepare.js'
 import { checkName } from './put.js'
 import { warnTo } from './request-attributes.js'
 import type { RequestScope } from './request-scope.js'
-import { applyWrite, type Tracked, trackWrite } from './tracking.js'
+import { trackRequest } from './track-request.js'
+import { applyWrite, type Tracked } from './tracking.js'
 import { updateObject } from './update.js'
 import { type FieldValidation, parseWriteOptions, type WriteOptions } from './write-options.js'
 
@@ -141,6 +142,12 @@ export async function patch(scope: RequestScope, call: ApiCall, target: Resource
   const pace = paceOf(scope, call, target)
   await pace?.()
   const transform = type === 'apply' ? applyTransform(scope, call, target, options) : patchTransform({ scope, call, target, options, type })
+  const make = async (old: KubeObject | undefined): Promise<KubeObject> => {
+    if (type !== 'apply')
+      return trackRequest(scope, { target, manager: options.fieldManager, object: await pacedSteps(transform(old), pace), old })
+    if (!kind.versions?.webhook) return pacedSteps(transform(old), pace)
+    return withWebhookConversions(scope.converter, kind.versions, target.name, (convert) => pacedSteps(transform(old, convert), pace))
+  }
   const { served, created } = await updateObject(scope, {
     call,
     target,
@@ -148,10 +155,7 @@ export async function patch(scope: RequestScope, call: ApiCall, target: Resource
     rules,
     creates: type === 'apply' && !target.subresource,
     uidIsField: true,
-    make: (old) =>
-      type === 'apply' && kind.versions?.webhook
-        ? withWebhookConversions(scope.converter, kind.versions, target.name, (convert) => pacedSteps(transform(old, convert), pace))
-        : pacedSteps(transform(old), pace),
+    make,
   })
   return { type: 'object', code: created ? 201 : 200, served, kind }
 }
@@ -168,7 +172,7 @@ interface PatchRequest {
 }
 
 function patchTransform({ scope, call, target, options, type }: PatchRequest): Transform {
-  const { kind, subresource } = target
+  const { kind } = target
   const { registry } = scope
   const patched = patcherOf(call, type, { target: { gvk: kind, schema: kind.schema }, registry, validation: options.fieldValidation })
   return function* (old) {
@@ -177,12 +181,7 @@ function patchTransform({ scope, call, target, options, type }: PatchRequest): T
     kind.strategy.applyDefaults?.(object)
     checkName(object, target)
     yield
-    const { context } = scope
-    return trackWrite(
-      { registry, kind, subresource: subresource?.name ?? '', manager: options.fieldManager, now: context.clock.now() },
-      object,
-      old,
-    )
+    return object
   }
 }
 

@@ -8,12 +8,12 @@ import { paceOf } from './pacing.js'
 import { dedupOwnerReferences, ensureNamespace, type UpdateRules } from './prepare.js'
 import { warnTo } from './request-attributes.js'
 import type { RequestScope } from './request-scope.js'
-import { trackWrite } from './tracking.js'
+import { trackRequest } from './track-request.js'
 import { updateObject } from './update.js'
 import { parseWriteOptions } from './write-options.js'
 
 export async function put(scope: RequestScope, call: ApiCall, target: ResourceTarget, rules: UpdateRules): Promise<HandlerResult> {
-  const { kind, subresource } = target
+  const { kind } = target
   const options = parseWriteOptions('UpdateOptions', call)
   const decode = (): KubeObject => {
     const object = readBody(call, { gvk: kind, schema: kind.schema }, scope.registry, options.fieldValidation)
@@ -34,12 +34,7 @@ export async function put(scope: RequestScope, call: ApiCall, target: ResourceTa
     make: (old) => {
       const object = decoded ?? decode()
       decoded = undefined
-      const { registry, context } = scope
-      return trackWrite(
-        { registry, kind, subresource: subresource?.name ?? '', manager: options.fieldManager, now: context.clock.now() },
-        object,
-        old,
-      )
+      return trackRequest(scope, { target, manager: options.fieldManager, object, old })
     },
   })
   return { type: 'object', code: created ? 201 : 200, served, kind }

@@ -1,6 +1,7 @@
 /**
- * A server-side apply converts the object, and parts of it, to the versions that its managers have used. The algorithm cannot wait for a
- * conversion webhook, so it is interrupted by each conversion that is not known yet, and starts again when the webhook has responded.
+ * To track managedFields, a write converts the object, and parts of it, to the versions that its managers have used. The algorithms cannot
+ * wait for a conversion webhook, so they are interrupted by each conversion that is not known yet, and start again when the
+ * webhook has responded.
  */
 import { cloneJson } from '../../../base/records.js'
 import { exactJson } from '../../api/codec/exact-json.js'
