@@ -32,7 +32,11 @@ const occupant = (s: Script, priority: number) =>
 const volume = (s: Script, more: Fields = {}) =>
   s.put('v1', 'PersistentVolume', { name: 'v' }, { spec: { capacity, ...more }, status: { phase: 'Available' } })
 
-const ofRevision = (hash: string) => ({ ...labels, 'controller-revision-hash': hash })
+const ofRevision = (hash: string, generation = '2') => ({
+  ...labels,
+  'controller-revision-hash': hash,
+  'pod-template-generation': generation,
+})
 const daemonPod = (s: Script, more: Fields) => s.pod('p', { labels, ...ownedBy('DaemonSet', 'a'), spec: { nodeName: 'n' }, ...more })
 const indexedJob = (s: Script, more: Fields = {}) =>
   s.put('batch/v1', 'Job', own, { spec: { completionMode: 'Indexed', suspend: true, ...more } })
@@ -119,11 +123,12 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
     (s) => {
       const counts = { desiredNumberScheduled: 1, currentNumberScheduled: 1, numberUnavailable: 1, updatedNumberScheduled: 1 }
       const revision = { ...own, uid: 'r', labels: ofRevision('new'), ...ownedBy('DaemonSet', 'a') }
-      node(s).put('apps/v1', 'DaemonSet', own, { spec: selecting, status: { observedGeneration: 1, ...counts } })
-      daemonPod(s.put('apps/v1', 'ControllerRevision', revision, { data: { spec: selecting } }), { labels: ofRevision('old') })
+      const annotations = { 'deprecated.daemonset.template.generation': '2' }
+      node(s).put('apps/v1', 'DaemonSet', { ...own, annotations }, { spec: selecting, status: { observedGeneration: 1, ...counts } })
+      daemonPod(s.put('apps/v1', 'ControllerRevision', revision, { data: { spec: selecting } }), { labels: ofRevision('old', '1') })
     },
     /^updatedNumberScheduled is 1, but should be 0$/,
-    (s) => daemonPod(s, { labels: ofRevision('new') }),
+    (s) => daemonPod(s, { labels: ofRevision('old', '2') }),
   ],
   'a Job is idle': [
     'Job',

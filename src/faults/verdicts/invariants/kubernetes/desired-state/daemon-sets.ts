@@ -13,12 +13,15 @@ import { templateOf } from './origins.js'
 import { areItsOwn, revisionHistory, revisionOf } from './revisions.js'
 import { beside, controlledBy, differences, isTerminating, mayBeRefused, nameOf, ownership, type Rules } from './rule.js'
 
-/** Only a pod that the DaemonSet has created is certain to have the labels of its revision. */
+/** As upstream's IsPodUpdated(), a pod is current by the hash of its revision or by the generation of its template. */
 function* updatedPods(set: DaemonSet, pods: readonly Pod[], cluster: History): Iterable<string> {
   const revisions = controlledBy<ControllerRevision>(set, 'apps/ControllerRevision', cluster)
-  const current = revisions.filter((one) => isSame(templateOf(one), set.spec?.template))
-  if (current.length !== 1 || !areItsOwn(set, [...pods, ...revisions], cluster)) return
-  const updated = pods.filter((pod) => revisionOf(pod) === revisionOf(current[0] as ControllerRevision))
+  const [current, duplicate] = revisions.filter((one) => isSame(templateOf(one), set.spec?.template))
+  if (!current || duplicate || !areItsOwn(set, [...pods, ...revisions], cluster)) return
+  const generation = set.metadata.annotations?.['deprecated.daemonset.template.generation']
+  const updated = pods.filter(
+    (pod) => revisionOf(pod) === revisionOf(current) || pod.metadata.labels?.['pod-template-generation'] === generation,
+  )
   yield* differences({ updatedNumberScheduled: [set.status?.updatedNumberScheduled, updated.length] })
 }
 
