@@ -1,6 +1,8 @@
 /** The folders of provisioned volumes in a simulation. They have no content. */
-import type { VolumeFolders } from '../../kubernetes/controllers/framework/controller.js'
+import type { controllerActor } from '../../kubernetes/controllers/actor.js'
 import type { SimFolders } from './ports.js'
+
+type VolumeFolders = NonNullable<Parameters<typeof controllerActor.init>[2]['volumeFolders']>
 
 export function volumeFoldersIn(folders: SimFolders): VolumeFolders {
   return {

@@ -12,7 +12,7 @@ import { createRaftNode } from '../../../src/store/raft/node.js'
 import { rethrowCrash } from './crashes.js'
 
 function run(seed: number, createNode = createRaftNode) {
-  const group = fuzzRaft(seed, { createNode }, regressionSeeds.includes(seed) ? 0 : undefined)
+  const group = fuzzRaft(seed, createNode, regressionSeeds.includes(seed) ? 0 : undefined)
   return { commits: group.commitMax, reads: group.readsAnswered, snapshots: group.snapshotsInstalled, terms: group.leaders.size }
 }
 

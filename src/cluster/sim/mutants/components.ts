@@ -16,7 +16,6 @@ export { mostUpToDate, readReplica, replay } from '../../../store/backup/replica
 export { skipLaterRevisions } from '../../../store/backup/rewind.js'
 export { defragment, writeReplica } from '../../../store/backup/write-replica.js'
 export { createStoreClient } from '../../../store/client.js'
-export { createMemoryStorage } from '../../../store/raft/memory-storage.js'
 export { createRaftNode } from '../../../store/raft/node.js'
 export { createSnapshotReceiver } from '../../../store/snapshot-file.js'
 export { Keyspace as RegistryKeyspace } from '../../threads/handle/keyspace.js'

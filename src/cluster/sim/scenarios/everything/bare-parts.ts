@@ -15,6 +15,6 @@ export async function checkBareParts({ options, components }: Run): Promise<void
       .then(fuzz)
       .catch((error: unknown) => mustHold([{ invariant, objects: [object], message: messageOf(error) }]))
   await check('QueueMatchesModel', 'a work queue', (seed) => fuzzWorkQueue(seed, components.createWorkQueue))
-  const raft = { createNode: components.createRaftNode, createStorage: components.createMemoryStorage }
-  for (let group = 1; group <= raftGroups; group++) await check('RaftFollowsItsRules', `group ${group}`, (seed) => fuzzRaft(seed, raft))
+  for (let group = 1; group <= raftGroups; group++)
+    await check('RaftFollowsItsRules', `group ${group}`, (seed) => fuzzRaft(seed, components.createRaftNode))
 }

@@ -1,18 +1,15 @@
 /** Runs random operations and faults on a group of bare Raft nodes, which is far cheaper for each election than replicas with disks. */
 import { createRandom, type Random } from '../../../../base/random.js'
+import type { createRaftNode } from '../../../../store/raft/node.js'
 import { confState, type NodeId } from '../../../../store/raft/types.js'
-import { type GroupOptions, type Member, RaftGroup } from './group.js'
+import { type Member, RaftGroup } from './group.js'
 import { mustRecover } from './recovery.js'
 import type { ConfigChange } from './rules.js'
 
 const operations = 1_500
 
 /** Throws at the first violation. `shortcutShare` is the probability of a shortcut after each operation. Default: the seed chooses. */
-export function fuzzRaft(
-  seed: number | string,
-  code: Pick<GroupOptions, 'createNode' | 'createStorage'>,
-  shortcutShare?: number,
-): RaftGroup {
+export function fuzzRaft(seed: number | string, createNode: typeof createRaftNode, shortcutShare?: number): RaftGroup {
   const draw = createRandom(`plan ${seed}`)
   const size = draw.pick([3, 3, 5])
   const ids = Array.from({ length: size }, (_, at) => at + 1)
@@ -31,7 +28,7 @@ export function fuzzRaft(
       promoteLearners: extra.chance(0.3),
       leaderLossHint: extra.chance(0.3),
       ...(shortcutShare === undefined && extra.chance(0.2) && { uncommittedBytesMax: 30, inflightBytesMax: 1024 }),
-      ...code,
+      createNode,
     },
     confState(reconfigures ? ids.slice(0, size - 1) : ids),
   )

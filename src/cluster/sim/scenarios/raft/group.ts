@@ -4,7 +4,6 @@
  * history of all members, and each step against rules.ts.
  */
 import { createRandom, type Random } from '../../../../base/random.js'
-import { createMemoryStorage, type MemoryStorage } from '../../../../store/raft/memory-storage.js'
 import { createRaftNode, type RaftNode, type SubmitResult } from '../../../../store/raft/node.js'
 import {
   type ConfState,
@@ -17,6 +16,7 @@ import {
   type StorageResponse,
 } from '../../../../store/raft/types.js'
 import { must } from '../must.js'
+import { createLogDisk, type LogDisk } from './log-disk.js'
 import { type ConfigChange, checked } from './rules.js'
 
 type Ready = ReturnType<RaftNode['ready']>
@@ -24,7 +24,7 @@ type Ready = ReturnType<RaftNode['ready']>
 /** Only a member's disk survives a crash. */
 export interface Member {
   readonly id: NodeId
-  disk: MemoryStorage
+  disk: LogDisk
   /** Undefined while the member is down. */
   node: RaftNode | undefined
   /** Pending writes and applies, oldest first. Without asyncStorageWrites, a Ready moves from `writing` to `applying`. */
@@ -40,9 +40,8 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
 export interface GroupOptions extends Partial<Parameters<typeof createRaftNode>[0]> {
-  /** These replace the production code, for example with a mutant. */
+  /** Replaces the production core, for example with a mutant. */
   readonly createNode?: typeof createRaftNode
-  readonly createStorage?: typeof createMemoryStorage
 }
 
 export class RaftGroup {
@@ -78,7 +77,7 @@ export class RaftGroup {
   add(id: NodeId, configuration: ConfState): void {
     this.members.set(id, {
       id,
-      disk: (this.options.createStorage ?? createMemoryStorage)({ members: configuration }),
+      disk: createLogDisk(configuration),
       node: undefined,
       writing: [],
       applying: [],
@@ -90,7 +89,7 @@ export class RaftGroup {
   }
 
   /** Restarts a member with another disk. */
-  replaceDisk(id: NodeId, disk: MemoryStorage): void {
+  replaceDisk(id: NodeId, disk: LogDisk): void {
     this.crash(id)
     this.member(id).disk = disk
     this.start(id)
@@ -116,7 +115,7 @@ export class RaftGroup {
     member.machine = { applied: snapshot.index, members: snapshot.members, data: decodeMachine(snapshot.data) }
     member.commitSeen = 0
     this.#starts += 1
-    const { createNode = createRaftNode, createStorage: _, ...options } = this.options
+    const { createNode = createRaftNode, ...options } = this.options
     const random = this.random.fork(`node ${id} start ${this.#starts}`)
     member.node = checked(createNode({ electionTicks: 5, ...options, id }, member.disk, random))
     this.check(member)
@@ -255,9 +254,7 @@ export class RaftGroup {
     )
       return
     member.disk.createSnapshot(applied, members, encoder.encode(JSON.stringify(data)))
-    const firstIndex = Math.max(member.disk.firstIndex(), applied - keep + 1)
     member.disk.compact(Math.max(applied - keep, 0))
-    must(member.disk.firstIndex() === firstIndex, `the compacted log of member ${id} must start at ${firstIndex}`)
     this.check(member)
   }
 
