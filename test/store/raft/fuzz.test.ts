@@ -57,6 +57,16 @@ t.test('random faults violate no safety property, and the cluster recovers', asy
   t.ok(totals.terms > seeds.length, 'seeds elect leaders')
 })
 
+t.test('a group recovers from a joint configuration that no longer has its leader', async (t) => {
+  const seed = '13000067/group 5'
+  t.doesNotThrow(() => fuzzRaft(seed, createRaftNode))
+  const neverLeaves: typeof createRaftNode = (...args) => {
+    const node = createRaftNode(...args)
+    return { ...node, proposeConfigChange: (change) => (change.changes.length > 0 ? node.proposeConfigChange(change) : 'dropped') }
+  }
+  t.throws(() => fuzzRaft(seed, neverLeaves), /did not recover/, 'a member that cannot leave a joint configuration is still caught')
+})
+
 t.test('random runs detect the common planted bugs', async (t) => {
   if (process.env['RAFT_SEED'] !== undefined) return
   // The other mutants need rarer situations. scripts.test.ts has a script for each.

@@ -53,7 +53,8 @@ function awaitLeader(group: RaftGroup): Member {
     const leader = group.leaderNow
     if (!leader) continue
     const { members } = leader.machine
-    if (members.votersOutgoing.length > 0 && !members.autoLeave)
+    const takesProposals = memberIds(members).includes(leader.id)
+    if (takesProposals && members.votersOutgoing.length > 0 && !members.autoLeave)
       group.act(leader.id, (node) => void node.proposeConfigChange({ transition: 'auto', changes: [] }))
     // A removed leader keeps leading until another is elected, so stop it as an operator would.
     else if (!isVoter(members, leader.id)) group.crash(leader.id)
