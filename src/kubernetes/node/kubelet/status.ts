@@ -43,14 +43,6 @@ export function podStatus(known: PodState, hostIp: string, now: number, previous
   }
   // A rejected pod that an earlier kubelet had admitted has conditions to withdraw.
   if (state.rejected && !previous.hostIP) return outcome
-  const status: PodStatus = {
-    ...outcome,
-    conditions: conditionsOf(state, outcome, now, previous),
-    hostIP: hostIp,
-    hostIPs: [{ ip: hostIp }],
-    ...(ip ? { podIP: ip, podIPs: [{ ip }] } : {}),
-  }
-  if (state.rejected) return status
   const reported = [...(previous.initContainerStatuses ?? []), ...(previous.containerStatuses ?? [])]
   // A restarted kubelet cannot tell how far an ended pod had come. The first container shows whether a kubelet has reported that end.
   const isFinal = hasEnded && reported[0]?.state?.terminated
@@ -61,6 +53,14 @@ export function podStatus(known: PodState, hostIp: string, now: number, previous
   const statuses = (...roles: string[]) =>
     state.containers.filter(({ role }) => roles.includes(role)).map((record) => unlessFinal(containerStatus(state, record)))
   const init = statuses('init', 'sidecar')
+  const status: PodStatus = {
+    ...outcome,
+    conditions: conditionsOf(state, { ...outcome, initContainerStatuses: init }, now, previous),
+    hostIP: hostIp,
+    hostIPs: [{ ip: hostIp }],
+    ...(ip ? { podIP: ip, podIPs: [{ ip }] } : {}),
+  }
+  if (state.rejected) return status
   const main = statuses('main').sort(byName)
   const isObserved = ({ name }: ContainerStatus): boolean => !hasEnded || findNamed(previous.ephemeralContainerStatuses, name) !== undefined
   const ephemeral = statuses('ephemeral').filter(isObserved).sort(byName)
@@ -189,8 +189,9 @@ function terminatedState(state: PodState, { code, signal, reason, message, start
 }
 
 /** The conditions the kubelet owns; the rest, such as readiness gates, are left alone. */
-function conditionsOf(state: PodState, { phase = '', observedGeneration }: PodStatus, now: number, previous: PodStatus): PodCondition[] {
+function conditionsOf(state: PodState, shown: PodStatus, now: number, previous: PodStatus): PodCondition[] {
   const { pod } = state
+  const { phase = '', observedGeneration, initContainerStatuses } = shown
   const make = (type: string, status: boolean, reason = '', message = ''): PodCondition => {
     const known = previous.conditions?.find((condition) => condition.type === type)
     const same = known?.status === (status ? 'True' : 'False')
@@ -208,7 +209,9 @@ function conditionsOf(state: PodState, { phase = '', observedGeneration }: PodSt
   const containersReady = readiness(state, phase, terminalReason)
   const ready = containersReady.status ? gates(pod) : containersReady
   const incomplete = state.containers
-    .filter((record) => (record.role === 'init' && record.exit?.code !== 0) || (record.role === 'sidecar' && !record.started))
+    .filter(({ role, name, started }) =>
+      role === 'init' ? !findNamed(initContainerStatuses, name)?.ready : role === 'sidecar' && !started,
+    )
     .map(({ name }) => name)
   const initialized: { status: boolean; reason?: string; message?: string } =
     phase === 'Succeeded'

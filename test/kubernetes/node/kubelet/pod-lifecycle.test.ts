@@ -369,6 +369,25 @@ t.test('a lost sandbox is recreated and init containers run again, unless restar
   })
 })
 
+t.test('a pod that ended before its init containers ran again stays uninitialized in a restart of the kubelet', async (t) => {
+  const pod = drive({ activeDeadlineSeconds: 5, initContainers: [container('i')], containers: [container('m')] })
+  pod.prepare()
+  pod.run('i')
+  pod.exit('i', 0)
+  pod.run('m')
+  pod.step({ type: 'sandbox-lost' })
+  pod.step({ type: 'sandbox-failed', message: 'no network' })
+  pod.at(5000)
+  pod.step({ type: 'timer' })
+  const status = pod.status()
+  t.match([status.phase, conditionOf(status, 'Initialized').status], ['Failed', 'False'])
+
+  const restarted = newPodState({ ...pod.state.pod, status }, pod.now)
+  const firstRun = { id: 'i-1', podUid: 'u', name: 'i', attempt: 0, state: { type: 'exited', code: 0, reason: 'Completed' } }
+  adopt(restarted, { sandboxes: [], containers: [firstRun] }, undefined)
+  t.strictSame(conditionOf(podStatus(restarted, '127.244.1.1', pod.now + 9000, status), 'Initialized'), conditionOf(status, 'Initialized'))
+})
+
 const messages = (actions: readonly PodAction[]) => actions.flatMap((action) => (action.type === 'event' ? action.message : []))
 const failProbe = (pod: ReturnType<typeof drive>, name: string) =>
   pod.step({ type: 'probe', name, id: pod.state.containers.find((each) => each.name === name).id, probe: 'liveness', healthy: false })
