@@ -14,6 +14,8 @@ export interface Nominator {
   forget(uid: string): void
   nodeOf(uid: string): string | undefined
   on(node: string): readonly PodInfo[]
+  /** Whether any nominated pod has required anti-affinity. */
+  hasAntiAffinity(): boolean
 }
 
 const none: readonly PodInfo[] = []
@@ -22,16 +24,19 @@ const none: readonly PodInfo[] = []
 export function createNominator(onWithdrawn: (pod: PodInfo) => void = () => {}): Nominator {
   const byUid = new Map<string, { readonly pod: PodInfo; readonly node: string }>()
   const byNode = new Map<string, Map<string, PodInfo>>()
+  const withAntiAffinity = new Set<string>()
   function forget(uid: string): void {
     const known = byUid.get(uid)
     if (!known) return
     byUid.delete(uid)
+    withAntiAffinity.delete(uid)
     const pods = byNode.get(known.node)
     pods?.delete(uid)
     if (pods?.size === 0) byNode.delete(known.node)
   }
   function add(pod: PodInfo, node: string): void {
     byUid.set(pod.uid, { pod, node })
+    if (pod.requiredAntiAffinity.length > 0) withAntiAffinity.add(pod.uid)
     const pods = byNode.get(node)
     if (pods) pods.set(pod.uid, pod)
     else byNode.set(node, new Map([[pod.uid, pod]]))
@@ -52,5 +57,6 @@ export function createNominator(onWithdrawn: (pod: PodInfo) => void = () => {}):
     forget,
     nodeOf: (uid) => byUid.get(uid)?.node,
     on: (node) => (byNode.size === 0 ? none : [...(byNode.get(node)?.values() ?? [])]),
+    hasAntiAffinity: () => withAntiAffinity.size > 0,
   }
 }

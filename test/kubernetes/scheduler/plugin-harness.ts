@@ -59,6 +59,7 @@ export function harnessFor(
     volumeAttachments: () => [],
     devices: () => ({ claim: () => undefined, deviceClasses: () => [] }),
     nominated: () => [],
+    hasNominatedAntiAffinity: () => false,
     ...overrides,
   } as unknown as Services
   let plugin: Plugin | undefined

@@ -314,6 +314,41 @@ t.test('a pod that changes while it is being bound is bound once', async (t) => 
   harness.stop()
 })
 
+t.test('a preemptor is retried if the victim that it was rejected for is gone before the last one is evicted', async (t) => {
+  const harness = createSchedulerHarness('port first', { delayMs: 20 })
+  kubelets(harness)
+  const withPort = (requests) => [{ name: 'c', image: 'i', ports: [{ containerPort: 80, hostPort: 80 }], resources: { requests } }]
+  await harness.addNode('n1', { cpu: '2' })
+  await harness.addPod('port', { priority: 2, nodeName: 'n1', containers: withPort({}) })
+  await harness.addPod('hog', { priority: 1, nodeName: 'n1', cpu: '2' })
+  harness.schedule()
+  await harness.run(500)
+  await harness.addPod('boss', { priority: 10, containers: withPort({ cpu: '2' }) })
+  await harness.until('the first victim is marked', () => harness.pod('port').status.conditions?.length)
+  remove(harness, 'port')
+  await harness.run(10_000)
+  t.equal(harness.nodeOf('boss'), 'n1')
+  harness.stop()
+})
+
+t.test("a nominated pod's anti-affinity keeps the replacement of its victim out", async (t) => {
+  const harness = createSchedulerHarness('replacement')
+  kubelets(harness, 3000)
+  const labels = { app: 'web' }
+  const apart = [{ labelSelector: { matchLabels: labels }, topologyKey: 'kubernetes.io/hostname' }]
+  await harness.addNode('n1')
+  await harness.addPod('victim', { labels, nodeName: 'n1' })
+  harness.schedule()
+  await harness.addPod('boss', { priority: 10, affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: apart } } })
+  await harness.until('the victim is terminating', () => harness.pod('victim').metadata.deletionTimestamp)
+  await harness.addPod('replacement', { labels })
+  await harness.until('boss bound', () => harness.nodeOf('boss') === 'n1')
+  await harness.run(1000)
+  t.equal(harness.events('Preempted').length, 1)
+  t.match(condition(harness, 'replacement')?.message, "didn't satisfy existing pods anti-affinity rules")
+  harness.stop()
+})
+
 t.test('preemption prefers a node on which it violates no disruption budget', async (t) => {
   const harness = createSchedulerHarness('budgets')
   kubelets(harness)

@@ -200,6 +200,8 @@ export interface Handle {
   addPod(state: CycleState, pod: PodInfo, other: PodInfo, node: NodeInfo): void
   removePod(state: CycleState, pod: PodInfo, other: PodInfo, node: NodeInfo): void
   nominated(node: string): readonly PodInfo[]
+  /** Whether a pod with required anti-affinity is nominated to any node. */
+  hasNominatedAntiAffinity(): boolean
   /** Clears a pod's nomination, in memory and in its status. */
   clearNomination(pod: PodInfo): void
   waitingPod(uid: string): WaitingPod | undefined

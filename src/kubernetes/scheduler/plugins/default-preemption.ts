@@ -33,7 +33,7 @@ export const defaultPreemption: PluginFactory = (handle) => {
     preEnqueue({ pod, uid }) {
       const group = handle.gatesOn.includes('WorkloadAwarePreemption') ? groupKeyOf(pod) : undefined
       const preemptor = group === undefined ? uid : (handle.podGroup(group)?.group.metadata.uid ?? '')
-      return executor.isPreempting(preemptor)
+      return executor.holdsBack(preemptor)
         ? unresolvable(`waiting for the preemption for this pod${group === undefined ? '' : ' group'} to be finished`)
         : success
     },

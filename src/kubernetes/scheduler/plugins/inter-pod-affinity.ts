@@ -53,7 +53,9 @@ export const interPodAffinity: PluginFactory = (handle) => {
       const hasTerms = pod.requiredAffinity.length + pod.requiredAntiAffinity.length > 0
       for (const node of hasTerms ? snapshot.nodes : snapshot.nodesWithRequiredAntiAffinity())
         for (const others of node.equivalentPods.values()) count(computed, pod, others.pod, node, others.count)
-      if (!hasTerms && computed.existing.size === 0) return { status: skip }
+      // Otherwise the replacements of a preemptor's victims would take their places, and be preempted in turn.
+      const mayBeRepelled = computed.existing.size > 0 || handle.hasNominatedAntiAffinity()
+      if (!hasTerms && !mayBeRepelled) return { status: skip }
       state.write(counts, computed)
       return { status: success }
     },

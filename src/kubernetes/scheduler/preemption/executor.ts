@@ -27,8 +27,8 @@ interface Preemptor {
 }
 
 export interface PreemptionExecutor {
-  /** Reports whether the preemptor with this UID still has victims to evict. */
-  isPreempting(uid: string): boolean
+  /** Reports whether the preemptor with this UID must wait, because it still has victims to evict. If so, it is activated afterwards. */
+  holdsBack(uid: string): boolean
   /** `nodeName` is the node that events mention, which is 'cluster' for a PodGroup. */
   start(preemptor: Preemptor, victims: readonly PodInfo[], nodeName: string): void
 }
@@ -41,13 +41,20 @@ export function createPreemptionExecutor(handle: Handle): PreemptionExecutor {
     'Number of selected preemption victims',
     [1, 2, 4, 8, 16, 32, 64],
   )
+  /** The preemptors that an event would have requeued while they were gated. That event is not repeated. */
+  const heldBack = new Set<string>()
+  function isPreempting(uid: string): boolean {
+    if (!preempting.has(uid)) return false
+    const last = preempting.get(uid)
+    if (!last) return true
+    const now = handle.pod(last.key)
+    return now !== undefined && now.uid === last.uid && !now.terminating
+  }
   return {
-    isPreempting(uid) {
-      if (!preempting.has(uid)) return false
-      const last = preempting.get(uid)
-      if (!last) return true
-      const now = handle.pod(last.key)
-      return now !== undefined && now.uid === last.uid && !now.terminating
+    holdsBack(uid) {
+      if (isPreempting(uid)) heldBack.add(uid)
+      else heldBack.delete(uid)
+      return heldBack.has(uid)
     },
     start(preemptor, victims, nodeName) {
       const { uid, key, priority } = preemptor
@@ -72,8 +79,7 @@ export function createPreemptionExecutor(handle: Handle): PreemptionExecutor {
         } finally {
           preempting.delete(uid)
         }
-        // The victims' delete events may have arrived while the preemptor was gated, and they are not repeated.
-        if (wake) for (const pod of preemptor.pods) handle.activate(pod.key)
+        if (heldBack.delete(uid) || wake) for (const pod of preemptor.pods) handle.activate(pod.key)
       })
     },
   }
