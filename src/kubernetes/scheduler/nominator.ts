@@ -6,6 +6,11 @@
 import type { PodInfo } from '../api/scheduling/pod-info.js'
 import type { Pod } from '../api/types/core-v1.js'
 
+export interface Nomination {
+  readonly pod: PodInfo
+  readonly node: string
+}
+
 export interface Nominator {
   /** Nominates `pod` to `node`. '' clears the nomination. */
   nominate(pod: PodInfo, node: string): void
@@ -14,17 +19,17 @@ export interface Nominator {
   forget(uid: string): void
   nodeOf(uid: string): string | undefined
   on(node: string): readonly PodInfo[]
-  /** Whether any nominated pod has required anti-affinity. */
-  hasAntiAffinity(): boolean
+  /** Returns the nominations of pods with required anti-affinity. */
+  withAntiAffinity(): Iterable<Nomination>
 }
 
 const none: readonly PodInfo[] = []
 
 /** `onWithdrawn` is called when nominate() or update() takes a pod from its node, which frees the room that was kept there. */
 export function createNominator(onWithdrawn: (pod: PodInfo) => void = () => {}): Nominator {
-  const byUid = new Map<string, { readonly pod: PodInfo; readonly node: string }>()
+  const byUid = new Map<string, Nomination>()
   const byNode = new Map<string, Map<string, PodInfo>>()
-  const withAntiAffinity = new Set<string>()
+  const withAntiAffinity = new Map<string, Nomination>()
   function forget(uid: string): void {
     const known = byUid.get(uid)
     if (!known) return
@@ -36,7 +41,7 @@ export function createNominator(onWithdrawn: (pod: PodInfo) => void = () => {}):
   }
   function add(pod: PodInfo, node: string): void {
     byUid.set(pod.uid, { pod, node })
-    if (pod.requiredAntiAffinity.length > 0) withAntiAffinity.add(pod.uid)
+    if (pod.requiredAntiAffinity.length > 0) withAntiAffinity.set(pod.uid, { pod, node })
     const pods = byNode.get(node)
     if (pods) pods.set(pod.uid, pod)
     else byNode.set(node, new Map([[pod.uid, pod]]))
@@ -57,6 +62,6 @@ export function createNominator(onWithdrawn: (pod: PodInfo) => void = () => {}):
     forget,
     nodeOf: (uid) => byUid.get(uid)?.node,
     on: (node) => (byNode.size === 0 ? none : [...(byNode.get(node)?.values() ?? [])]),
-    hasAntiAffinity: () => withAntiAffinity.size > 0,
+    withAntiAffinity: () => withAntiAffinity.values(),
   }
 }

@@ -227,7 +227,7 @@ class SchedulerLoop {
       podGroup: (key) => this.#group(key),
       devices: () => this.#devices,
       nominated: (node) => this.#nominator.on(node),
-      hasNominatedAntiAffinity: () => this.#nominator.hasAntiAffinity(),
+      nominatedWithAntiAffinity: () => this.#nominator.withAntiAffinity(),
       clearNomination: (pod) => {
         this.#nominator.nominate(pod, '')
         this.#statuses.update(pod, { nominatedNode: '' })

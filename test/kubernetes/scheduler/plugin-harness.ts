@@ -59,7 +59,7 @@ export function harnessFor(
     volumeAttachments: () => [],
     devices: () => ({ claim: () => undefined, deviceClasses: () => [] }),
     nominated: () => [],
-    hasNominatedAntiAffinity: () => false,
+    nominatedWithAntiAffinity: () => [],
     ...overrides,
   } as unknown as Services
   let plugin: Plugin | undefined

@@ -331,9 +331,26 @@ t.test('a preemptor is retried if the victim that it was rejected for is gone be
   harness.stop()
 })
 
-t.test("a nominated pod's anti-affinity keeps the replacement of its victim out", async (t) => {
+t.test("a nominated pod's anti-affinity keeps the replacement of its victim out of the whole domain", async (t) => {
   const harness = createSchedulerHarness('replacement')
   kubelets(harness, 3000)
+  const labels = { app: 'web' }
+  const apart = [{ labelSelector: { matchLabels: labels }, topologyKey: 'topology.kubernetes.io/zone' }]
+  for (const name of ['n1', 'n2']) await harness.addNode(name, { zone: 'a' })
+  await harness.addPod('victim', { labels, nodeName: 'n1' })
+  harness.schedule()
+  await harness.addPod('boss', { priority: 10, affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: apart } } })
+  await harness.until('the victim is terminating', () => harness.pod('victim').metadata.deletionTimestamp)
+  await harness.addPod('replacement', { labels })
+  await harness.until('boss bound', () => harness.nodeOf('boss'))
+  await harness.run(1000)
+  t.equal(harness.events('Preempted').length, 1)
+  t.match(condition(harness, 'replacement')?.message, "2 node(s) didn't satisfy existing pods anti-affinity rules")
+  harness.stop()
+})
+
+t.test("a nominated pod's anti-affinity does not hold back a pod of higher priority, or outlast the pod", async (t) => {
+  const harness = createSchedulerHarness('superior')
   const labels = { app: 'web' }
   const apart = [{ labelSelector: { matchLabels: labels }, topologyKey: 'kubernetes.io/hostname' }]
   await harness.addNode('n1')
@@ -341,11 +358,13 @@ t.test("a nominated pod's anti-affinity keeps the replacement of its victim out"
   harness.schedule()
   await harness.addPod('boss', { priority: 10, affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: apart } } })
   await harness.until('the victim is terminating', () => harness.pod('victim').metadata.deletionTimestamp)
-  await harness.addPod('replacement', { labels })
-  await harness.until('boss bound', () => harness.nodeOf('boss') === 'n1')
+  await harness.addPod('equal', { labels, priority: 10 })
+  await harness.addPod('superior', { labels, priority: 20 })
   await harness.run(1000)
-  t.equal(harness.events('Preempted').length, 1)
-  t.match(condition(harness, 'replacement')?.message, "didn't satisfy existing pods anti-affinity rules")
+  t.strictSame(['equal', 'superior'].map(harness.nodeOf), [undefined, 'n1'])
+  remove(harness, 'boss')
+  await harness.run(2000)
+  t.equal(harness.nodeOf('equal'), 'n1')
   harness.stop()
 })
 

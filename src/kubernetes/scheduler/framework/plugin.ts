@@ -24,6 +24,7 @@ import type { CSIDriver, CSINode, CSIStorageCapacity, StorageClass, VolumeAttach
 import type { Client } from '../../client/client.js'
 import type { SeriesRecorder } from '../../client/event-series.js'
 import type { DeviceLedger } from '../devices/ledger.js'
+import type { Nomination } from '../nominator.js'
 import type { CycleState } from './cycle-state.js'
 import type { ClusterEvent } from './events.js'
 import type { PluginArgs } from './plugin-args.js'
@@ -200,8 +201,7 @@ export interface Handle {
   addPod(state: CycleState, pod: PodInfo, other: PodInfo, node: NodeInfo): void
   removePod(state: CycleState, pod: PodInfo, other: PodInfo, node: NodeInfo): void
   nominated(node: string): readonly PodInfo[]
-  /** Whether a pod with required anti-affinity is nominated to any node. */
-  hasNominatedAntiAffinity(): boolean
+  nominatedWithAntiAffinity(): Iterable<Nomination>
   /** Clears a pod's nomination, in memory and in its status. */
   clearNomination(pod: PodInfo): void
   waitingPod(uid: string): WaitingPod | undefined

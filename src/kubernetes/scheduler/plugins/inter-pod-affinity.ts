@@ -17,7 +17,7 @@ interface Counts {
   readonly affinity: Domains
   /** Existing pods that match one of the incoming pod's anti-affinity terms. */
   readonly antiAffinity: Domains
-  /** Existing pods with an anti-affinity term that matches the incoming pod. */
+  /** Existing and nominated pods with an anti-affinity term that matches the incoming pod. */
   readonly existing: Domains
 }
 
@@ -36,7 +36,9 @@ export const interPodAffinity: PluginFactory = (handle) => {
     const labels = handle.namespaceLabels(other.namespace)
     if (meetsAll(pod.requiredAffinity, other, labels)) for (const term of pod.requiredAffinity) add(into.affinity, node, term, amount)
     for (const term of pod.requiredAntiAffinity) if (term.matches(other, labels)) add(into.antiAffinity, node, term, amount)
-    if (other.requiredAntiAffinity.length === 0) return
+    if (other.requiredAntiAffinity.length > 0) countRepulsion(into, pod, other, node, amount)
+  }
+  const countRepulsion = (into: Counts, pod: PodInfo, other: PodInfo, node: NodeView, amount: number): void => {
     const own = handle.namespaceLabels(pod.namespace)
     for (const term of other.requiredAntiAffinity) if (term.matches(pod, own)) add(into.existing, node, term, amount)
   }
@@ -53,9 +55,12 @@ export const interPodAffinity: PluginFactory = (handle) => {
       const hasTerms = pod.requiredAffinity.length + pod.requiredAntiAffinity.length > 0
       for (const node of hasTerms ? snapshot.nodes : snapshot.nodesWithRequiredAntiAffinity())
         for (const others of node.equivalentPods.values()) count(computed, pod, others.pod, node, others.count)
-      // Otherwise the replacements of a preemptor's victims would take their places, and be preempted in turn.
-      const mayBeRepelled = computed.existing.size > 0 || handle.hasNominatedAntiAffinity()
-      if (!hasTerms && !mayBeRepelled) return { status: skip }
+      // Without this, the replacements of a preemptor's victims would enter its domain, and be preempted in turn.
+      for (const { pod: nominee, node: name } of handle.nominatedWithAntiAffinity()) {
+        const node = snapshot.get(name)
+        if (node && nominee.uid !== pod.uid && nominee.priority >= pod.priority) countRepulsion(computed, pod, nominee, node, 1)
+      }
+      if (!hasTerms && computed.existing.size === 0) return { status: skip }
       state.write(counts, computed)
       return { status: success }
     },
