@@ -199,6 +199,22 @@ t.test('pods are adopted by name and label, and released when their labels chang
   })
 })
 
+t.test('a pod that is not deleted, because an earlier step has failed, does not lower currentReplicas', async (t) => {
+  await withWorkload({ controllers }, async (workload) => {
+    // The controller cannot add the claim's volume to this pod, which it would then replace.
+    await workload.client.create(pods, {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'db-0', namespace, labels },
+      spec: template().spec,
+    })
+    await workload.client.create(statefulSets, statefulSet(2, { podManagementPolicy: 'Parallel', volumeClaimTemplates }))
+    const statusNow = async () => (await workload.client.get(statefulSets, 'db', { namespace })).status
+    await workload.until('both pods are ready', async () => (await statusNow())?.readyReplicas === 2)
+    t.match(await statusNow(), { replicas: 2, currentReplicas: 1, updatedReplicas: 1 })
+  })
+})
+
 t.test('old revisions are kept up to revisionHistoryLimit', async (t) => {
   await withWorkload({ controllers }, async (workload) => {
     await workload.client.create(statefulSets, statefulSet(1, { revisionHistoryLimit: 1 }))

@@ -86,7 +86,8 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     failure = results.error
     if (failure !== undefined) break
   }
-  await updateStatus(caused, caches, set, { ...plan.status, collisionCount: revisions.collisionCount })
+  const status = (failure !== undefined && plan.statusIfFailed) || plan.status
+  await updateStatus(caused, caches, set, { ...status, collisionCount: revisions.collisionCount })
   if (failure !== undefined) failKeepingTimer(kit, key, failure, plan.requeueAfterMs)
   const live = new Set([revisions.current.metadata.name, revisions.update.metadata.name, ...pods.map(revisionOf)])
   const past = history.filter(({ metadata }) => !live.has(metadata.name))

@@ -31,5 +31,7 @@ export interface Plan {
   /** Stages run in order, and the steps within a stage concurrently. A failure skips the later stages. */
   readonly stages: readonly (readonly Step[])[]
   readonly status: StatefulSetStatus
+  /** Replaces `status` if a stage fails, because that counts the outdated pods as deleted. */
+  readonly statusIfFailed?: StatefulSetStatus
   readonly requeueAfterMs?: number
 }

@@ -58,7 +58,8 @@ export function planStatefulSet(observed: Observed): Plan {
   if (!stages.settled) return finish(observed, stages.steps, status)
   const outdated = outdatedPods(observed, members).slice(0, burstPodsMax)
   const updated = { ...status, currentReplicas: Math.max(0, (status.currentReplicas ?? 0) - outdated.length) }
-  return finish(observed, [...stages.steps, ...outdated.map((pod): Step[] => [{ type: 'delete', pod }])], updated)
+  const deletions = outdated.map((pod): Step[] => [{ type: 'delete', pod }])
+  return { ...finish(observed, [...stages.steps, ...deletions], updated), ...(outdated.length > 0 && { statusIfFailed: status }) }
 }
 
 interface Stages {
