@@ -30,8 +30,11 @@ export const denyIngress = {
 export const readinessProbe = { httpGet: { port: 80 }, periodSeconds: 1, timeoutSeconds: 20 }
 
 export function userOf({ kubeconfigPath: kubeconfig }) {
+  // An older kubectl can read a WebSocket's first, empty message before it has set up its streams.
+  const earlyMessage = /^E.* Unknown stream id 1, discarding message\n/m
   /** Everything that kubectl prints, whether or not it fails. */
-  const kubectl = (args, input?) => run(args, { kubeconfig, input }).then(({ stdout, stderr }) => (stdout + stderr).trim())
+  const kubectl = (args, input?) =>
+    run(args, { kubeconfig, input }).then(({ stdout, stderr }) => (stdout + stderr.replace(earlyMessage, '')).trim())
   return {
     kubectl: (line, ...more) => kubectl([...line.split(' '), ...more]),
     create: (...items) => kubectl(['create', '--validate=false', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items })),
