@@ -11,6 +11,7 @@ import { CommitLog } from '../../../src/cluster/sim/scenarios/everything/commit-
 import { DesiredState } from '../../../src/cluster/sim/scenarios/everything/generated/run.js'
 import { mustSucceed } from '../../../src/cluster/sim/scenarios/everything/probes.js'
 import { RequestClient } from '../../../src/cluster/sim/scenarios/everything/requests/client.js'
+import { serviceRefusals } from '../../../src/cluster/sim/scenarios/everything/requests/services.js'
 import { shapeOf } from '../../../src/cluster/sim/scenarios/everything/shape.js'
 import { strayValueIn } from '../../../src/cluster/sim/scenarios/everything/stray-values.js'
 import { watchMembers } from '../../../src/cluster/sim/scenarios/store/members.js'
@@ -101,4 +102,11 @@ t.test('a write with an unknown outcome makes the run inconclusive, and fails it
   t.equal(await withServices(losing(true), work), '')
   t.equal(unchecked.length, 1)
   t.match(await withServices(losing(false), work), /The outcome is unknown/)
+})
+
+t.test('only another request or Service excuses the refusal of a health check port', async (t) => {
+  const excuses = (spec, hasRival) => serviceRefusals({ spec, old: undefined, others: [], dryRun: false, hasRival }).may
+  t.strictSame(excuses({ healthCheckNodePort: 30_042 }, true), [500])
+  t.strictSame(excuses({ healthCheckNodePort: 30_042 }, false), [])
+  t.strictSame(excuses({}, true), [])
 })

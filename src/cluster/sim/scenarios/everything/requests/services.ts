@@ -57,7 +57,7 @@ export function serviceRefusals({ spec, old = {}, others, dryRun, hasRival }: Se
     ...(nodePort === portOutside || isTaken(nodePort) || isTaken(clusterIP) ? [422] : []),
     ...(isTaken(healthCheckNodePort) ? [500] : []),
   ]
-  const contested = hasRival && (nodePort || clusterIP) ? [422] : []
+  const contested = hasRival ? [...(nodePort || clusterIP ? [422] : []), ...(healthCheckNodePort ? [500] : [])] : []
   // A dry run need not see what is allocated.
   return { must: [...(isInvalid ? [422] : []), ...(dryRun ? [] : unavailable)], may: [...unavailable, ...contested] }
 }
