@@ -96,3 +96,19 @@ for (const [name, { controller, holders, collection, make, isHeld, isCached, isD
     await run(12_000)
     t.notOk(isHeld(api.all(collection)[0]))
   })
+
+for (const isReserved of [false, true])
+  t.test(`a pod that ends releases the ${isReserved ? 'reserved' : 'empty'} claim of a failed binding, which it never named`, async (t) => {
+    const { api, start, run, stop } = createControllerHarness('stray claim')
+    t.teardown(stop)
+    start(resourceClaimController)
+    const pod = await api.put('pods', { metadata: holder, spec: { nodeName: 'a', containers } })
+    const { uid } = pod.metadata
+    const metadata = { ...held, ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'holder', uid, controller: true }] }
+    await writeWithStatus(api, reservation.collection, { ...(isReserved ? reservation.make(uid) : { spec: {} }), metadata })
+    await run(1_000)
+    t.equal(api.all(reservation.collection).length, 1)
+    await writeWithStatus(api, 'pods', { ...pod, status: { phase: 'Failed' } })
+    await run(1_000)
+    t.strictSame(api.all(reservation.collection), [])
+  })

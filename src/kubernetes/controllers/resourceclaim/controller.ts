@@ -42,8 +42,9 @@ export const resourceClaimController: Controller = {
     const enqueuePod = (pod: Pod): void => {
       if (pod.spec?.resourceClaims?.length && !pod.metadata.deletionTimestamp && !isPodDone(pod)) kit.queue.add(`pod:${keyOf(pod)}`)
     }
-    const releaseClaims = (pod: Pod): void => {
-      for (const key of inNamespace(pod, namesOfClaims(pod))) kit.queue.add(`claim:${key}`)
+    // A consumer's status may not name its claims: after a broken watch, or if the scheduler has failed to record one.
+    const releaseClaims = ({ metadata: { uid = '' } }: ApiObject): void => {
+      for (const index of ['owner', 'user']) for (const claim of claims.cache.byIndex(index, uid)) kit.queue.add(`claim:${keyOf(claim)}`)
     }
     const podChanged = (pod: Pod): void => {
       if (isPodDone(pod)) releaseClaims(pod)
@@ -68,11 +69,7 @@ export const resourceClaimController: Controller = {
       enqueueGroups('template', keyOf(template))
     }
     pods.addHandler({ add: podChanged, update: (_old, pod) => podChanged(pod), delete: releaseClaims })
-    // After a broken watch, a deleted consumer's last known status may not name its claims.
-    const consumerDeleted = ({ metadata }: ApiObject): void => {
-      for (const claim of claims.cache.byIndex('user', metadata.uid ?? '')) kit.queue.add(`claim:${keyOf(claim)}`)
-    }
-    for (const users of [pods, groups]) users?.addHandler({ delete: consumerDeleted })
+    groups?.addHandler({ delete: releaseClaims })
     claims.addHandler({ add: claimUpdated, update: (_old, claim) => claimUpdated(claim), delete: claimChanged })
     templates.addHandler({ add: templateUpdated, update: (_old, template) => templateUpdated(template) })
     return async (key, kit) => {
