@@ -43,7 +43,9 @@ export function podStatus(known: PodState, hostIp: string, now: number, previous
   }
   // A rejected pod that an earlier kubelet had admitted has conditions to withdraw.
   if (state.rejected && !previous.hostIP) return outcome
-  const reported = [...(previous.initContainerStatuses ?? []), ...(previous.containerStatuses ?? [])]
+  const reported = [previous.initContainerStatuses, previous.containerStatuses, previous.ephemeralContainerStatuses].flatMap(
+    (list) => list ?? [],
+  )
   // A restarted kubelet cannot tell how far an ended pod had come. The first container shows whether a kubelet has reported that end.
   const isFinal = hasEnded && reported[0]?.state?.terminated
   const unlessFinal = (current: ContainerStatus): ContainerStatus => {

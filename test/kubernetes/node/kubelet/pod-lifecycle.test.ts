@@ -388,6 +388,24 @@ t.test('a pod that ended before its init containers ran again stays uninitialize
   t.strictSame(conditionOf(podStatus(restarted, '127.244.1.1', pod.now + 9000, status), 'Initialized'), conditionOf(status, 'Initialized'))
 })
 
+t.test('an ended pod keeps the start error of an ephemeral container in a restart of the kubelet', async (t) => {
+  const pod = drive({ activeDeadlineSeconds: 5, containers: [container('m')], ephemeralContainers: [container('debug')] })
+  pod.prepare()
+  pod.run('m')
+  pod.state.containers[1].waiting = { reason: 'CreateContainerError', message: 'no runtime' }
+  pod.state.containers[1].phase = 'waiting'
+  pod.state.containers[1].retryAt = Number.POSITIVE_INFINITY
+  pod.at(5000)
+  pod.step({ type: 'timer' })
+  pod.exit('m', 0)
+  const status = pod.status()
+  t.match(status, { phase: 'Failed', ephemeralContainerStatuses: [{ state: { waiting: { reason: 'CreateContainerError' } } }] })
+
+  const restarted = newPodState({ ...pod.state.pod, status }, pod.now)
+  adopt(restarted, { sandboxes: [], containers: [] }, undefined)
+  t.strictSame(podStatus(restarted, '127.244.1.1', pod.now, status).ephemeralContainerStatuses, status.ephemeralContainerStatuses)
+})
+
 const messages = (actions: readonly PodAction[]) => actions.flatMap((action) => (action.type === 'event' ? action.message : []))
 const failProbe = (pod: ReturnType<typeof drive>, name: string) =>
   pod.step({ type: 'probe', name, id: pod.state.containers.find((each) => each.name === name).id, probe: 'liveness', healthy: false })
