@@ -11,6 +11,7 @@ import { CommitLog } from '../../../src/cluster/sim/scenarios/everything/commit-
 import { DesiredState } from '../../../src/cluster/sim/scenarios/everything/generated/run.js'
 import { mustSucceed } from '../../../src/cluster/sim/scenarios/everything/probes.js'
 import { RequestClient } from '../../../src/cluster/sim/scenarios/everything/requests/client.js'
+import { objectProblem } from '../../../src/cluster/sim/scenarios/everything/requests/rules.js'
 import { serviceRefusals } from '../../../src/cluster/sim/scenarios/everything/requests/services.js'
 import { shapeOf } from '../../../src/cluster/sim/scenarios/everything/shape.js'
 import { strayValueIn } from '../../../src/cluster/sim/scenarios/everything/stray-values.js'
@@ -109,4 +110,36 @@ t.test('only another request or Service excuses the refusal of a health check po
   t.strictSame(excuses({ healthCheckNodePort: 30_042 }, true), [500])
   t.strictSame(excuses({ healthCheckNodePort: 30_042 }, false), [])
   t.strictSame(excuses({}, true), [])
+})
+
+t.test('an eviction must charge its budget once, also if the budget is refilled before the pod is deleted', async (t) => {
+  const namespace = 'requests-0'
+  const metadata = { name: 'c', namespace, uid: 'u', resourceVersion: '1', generation: 1, labels: { app: 'a' } }
+  const conditions = [{ type: 'Ready', status: 'True' }]
+  const pod = {
+    kind: 'Pod',
+    metadata,
+    spec: { nodeName: 'n', terminationGracePeriodSeconds: 600 },
+    status: { phase: 'Running', conditions },
+  }
+  const deletion = { resourceVersion: '9', generation: 2, deletionTimestamp: '2026-01-01T00:10:00Z', deletionGracePeriodSeconds: 600 }
+  const marked = { ...pod.status, conditions: [...conditions, { type: 'DisruptionTarget', status: 'True' }] }
+  const evicted = { ...pod, metadata: { ...metadata, ...deletion }, status: marked }
+  const budget = (disruptionsAllowed, isListed) => ({
+    kind: 'PodDisruptionBudget',
+    metadata: { name: 'budget', namespace, generation: 1 },
+    status: {
+      observedGeneration: 1,
+      disruptionsAllowed,
+      ...(isListed && { disruptedPods: { c: '' } }),
+      ...(disruptionsAllowed === 0 && { conditions: [{ type: 'DisruptionAllowed' }] }),
+    },
+  })
+  const request = { verb: 'evict', subject: 'Pod', version: 'v1', name: 'c', fields: {} }
+  const exchange = { setting: { namespace }, request, code: 201, body: { kind: 'Status', status: 'Success', code: 201 } }
+  const problemAfter = (...charges) =>
+    objectProblem(exchange, [[pod, budget(2)], ...charges.map((one) => [pod, one]), [pod, budget(2)], [evicted, budget(2)]], true)
+  t.equal(problemAfter(budget(1, true)), undefined)
+  t.equal(problemAfter(), 'did not charge the budget once')
+  t.equal(problemAfter(budget(1, false)), 'did not charge the budget once')
 })

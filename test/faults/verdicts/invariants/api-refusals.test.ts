@@ -64,6 +64,9 @@ t.test('a refused eviction is legal only if the disruption budget can be used up
   const after = (call) => ({ failedAttempts: [{ client: 'c', input: { type: 'evict', name: 'd' }, call, return: 10, outcome: 'failed' }] })
   t.equal(verdictOf({ availableMin: 2 }, retried, after(6.5)), 'ok', 'so does an attempt that failed after its charge')
   t.equal(verdictOf({ availableMin: 2 }, retried, after(9)), 'illegal', 'but not one that began after the refusal')
+  t.equal(verdictOf({ availableMin: 2 }, retried, { mayLag: true }), 'ok', 'a controller whose sync has failed allows no eviction')
+  const tooMany = [...pods, remove('evict', 'a', 5, 6), remove('evict', 'b', 7, 8), remove('evict', 'c', 9, 10)]
+  t.equal(verdictOf({ availableMin: 2 }, tooMany, { mayLag: true }), 'illegal', 'but no fault excuses an eviction beyond the budget')
 })
 
 t.equal(verdictOf({}, [create('a', 0, 1, 'Forbidden')]), 'illegal', 'a refusal without a rule that explains it is illegal')

@@ -12,7 +12,10 @@ type ApiOperation = Operation<ApiInput, ApiOutput>
 interface Circumstances {
   /** An object outside the history may have held the unique value, such as a node port, that the requests compete for. */
   readonly hadOtherHolder: boolean
-  /** The quota controller's cache may be far behind, and so count objects from before the history. */
+  /**
+   * Faults may have reached the controllers. A quota's can then count objects from before the history, and a budget's allows no eviction
+   * after a failed sync.
+   */
   readonly mayLag: boolean
   /** The attempts that failed with a server error, and that a client then retried. Each may have reserved something first. */
   readonly failedAttempts?: readonly ApiOperation[]
@@ -48,5 +51,5 @@ function isExcused(
   if (type === 'create' && reason === 'Forbidden' && countMax !== undefined) return mayLag || rivals.length >= countMax
   if (type !== 'evict' || reason !== 'TooManyRequests' || availableMin === undefined) return false
   const pods = all.filter((other) => other.input.type === 'create').length
-  return rivals.length >= pods - availableMin
+  return mayLag || rivals.length >= pods - availableMin
 }

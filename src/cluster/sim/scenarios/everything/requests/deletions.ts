@@ -16,15 +16,15 @@ import {
 } from './transition.js'
 
 /** Only an eviction that needs the budget charges it, and none in a dry run. */
-function budgetProblem({ request, before, after, span, hasControllers }: Transition, old: KubeObject): string | undefined {
+function budgetProblem({ request, before, between, span, hasControllers }: Transition, old: KubeObject): string | undefined {
   if (request.verb !== 'evict' || hasControllers) return undefined
   const lists = (state: State | undefined): boolean => request.name in (budgetIn(state)?.status?.disruptedPods ?? {})
   const budget = request.dryRun ? undefined : budgetOf(old, before)
   if (!budget) return span && !lists(span[0]) && lists(span[1]) ? 'charged the budget' : undefined
-  const { disruptionsAllowed = 0, conditions = [] } = budgetIn(after)?.status ?? {}
-  return disruptionsAllowed !== (budget.status?.disruptionsAllowed ?? 0) - 1 ||
-    !lists(after) ||
-    conditions.length + disruptionsAllowed !== 1
+  // The client can refill the budget between the charge and the deletion.
+  const charged = between.findLast(lists)
+  const { disruptionsAllowed = 0, conditions = [] } = budgetIn(charged)?.status ?? {}
+  return disruptionsAllowed !== (budget.status?.disruptionsAllowed ?? 0) - 1 || !charged || conditions.length + disruptionsAllowed !== 1
     ? 'did not charge the budget once'
     : undefined
 }

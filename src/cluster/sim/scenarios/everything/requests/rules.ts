@@ -77,7 +77,8 @@ export function objectProblem(exchange: Exchange, states: readonly State[], isAl
       const old = targets[i]
       const next = targets[j]
       if (isAlone && (old !== targets[0] || next !== targets.at(-1))) continue
-      const problem = problemOf({ ...exchange, before, after: states[j] ?? [], old, next, versions: targets, span })
+      const between = states.slice(i, j + 1)
+      const problem = problemOf({ ...exchange, before, after: states[j] ?? [], between, old, next, versions: targets, span })
       if (!problem) return undefined
       first ??= problem
     }

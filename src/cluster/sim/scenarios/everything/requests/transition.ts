@@ -23,6 +23,8 @@ export interface Exchange {
 export interface Transition extends Exchange {
   readonly before: State
   readonly after: State
+  /** The states from `before` to `after`. */
+  readonly between: readonly State[]
   readonly old: KubeObject | undefined
   readonly next: KubeObject | undefined
   /** All its versions from the request to the response. */
