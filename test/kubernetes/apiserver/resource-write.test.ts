@@ -347,4 +347,7 @@ t.test('an invalid status is reported if a controller or the scheduler wrote it'
     errors.args().map(([, fields]) => fields.refusedStatusOf),
     ['controller', 'scheduler'],
   )
+  const options = { ...patchHeaders('merge'), sender: { role: 'controller', name: 'late', incarnation: 1 } }
+  await harness.must(422, 'PATCH', '/api/v1/namespaces/default/status', { metadata: { uid: 'replaced' } }, options)
+  t.strictSame(errors.args(), [], 'a write for an object that has been replaced is no bug')
 })

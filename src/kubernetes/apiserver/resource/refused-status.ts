@@ -26,7 +26,10 @@ export async function reportRefusedStatus(scope: RequestScope, request: RefusedU
   if (!isInvalid(refusal) || target.subresource?.name !== 'status') return
   try {
     // A user's webhook or policy can refuse with the same code, or make the object invalid. So the write is checked again without them.
-    prepareForUpdate(target.kind, rules, { object: await request.make(old), old, scope, warn: () => {}, denied: [] })
+    const object = await request.make(old)
+    // A patch names its object's UID so that it is refused if the object has been replaced.
+    if ((object.metadata.uid ?? old.metadata.uid) !== old.metadata.uid) return
+    prepareForUpdate(target.kind, rules, { object, old, scope, warn: () => {}, denied: [] })
   } catch (error) {
     if (isInvalid(error)) logRefusedStatus(scope.context.log, call.sender.name, error.message)
   }
