@@ -16,6 +16,7 @@ import { kindsOf, themeNames } from '../../../src/cluster/sim/scenarios/everythi
 import { RequestClient } from '../../../src/cluster/sim/scenarios/everything/requests/client.js'
 import { shapeOf } from '../../../src/cluster/sim/scenarios/everything/shape.js'
 import { simulate } from '../../../src/cluster/sim/simulation.js'
+import { inject } from '../../../src/faults/injection.js'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
 import { checkRest } from '../../../src/faults/rest/check.js'
 import { minimize } from '../../../src/finders/minimize.js'
@@ -552,6 +553,24 @@ t.test('the desired state waits for the back-off of a refused create, but not fo
   }
   t.match(await afterBackOff(delayStatus), /ReplicaSet gen-a\/a: readyReplicas is 1/)
   t.equal(await afterBackOff(delayStatus, false), '', 'a fault may have failed the write')
+})
+
+t.test("the desired state waits for a Job's back-off, but not for a controller that is slower", async (t) => {
+  const afterFailures = (rate: number) =>
+    withUser(async (user) => {
+      const { sim } = user
+      const desired = new DesiredState({ sim, log: new CommitLog(sim) }, { durationMs: 0, steps: [] })
+      await user.create(api.namespaces, 'gen-a')
+      await sim.settled()
+      const containers = [{ name: 'main', image: 'busybox:1', command: ['sh', '-c', 'exit 1'] }]
+      await user.create(api.jobs, 'gen-a/a', { spec: { backoffLimit: 4, template: template('a', { containers, restartPolicy: 'Never' }) } })
+      await sim.settled()
+      const drift = { type: 'clock-drift', actors: ['job-controller'], pick: 'all', rate } as const
+      await inject(sim.faultTarget, drift, { id: 'drift', random: sim.context.random })
+      await desired.untilMet()
+    })
+  t.equal(await afterFailures(1.01), '')
+  t.match(await afterFailures(0.1), /Job gen-a\/a: the number of active pods is 0/)
 })
 
 t.test('a relabelled pod excuses a stale budget only until the next rest', async (t) => {

@@ -4,6 +4,7 @@ import { wrongBindings } from '../../../../src/faults/verdicts/invariants/kubern
 import { unmetRules } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/check.js'
 import { History } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/history.js'
 import { wrongRetry } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/jobs.js'
+import { wrongOrigin } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/origins.js'
 import { set } from './cases.js'
 import { checkScript, type Fields, ownedBy, ready, requesting, running, Script, terminating } from './script.js'
 
@@ -321,4 +322,21 @@ t.test('a pod counts against its node with the least that it has requested, and 
   const extendedResourceClaimStatus = { requestMappings: [{ resourceName: 'example.com/gpu' }] }
   t.equal(afterBinding('1', '1', { 'example.com/gpu': '1' }, { extendedResourceClaimStatus }), '')
   t.match(afterBinding('1', '1', { 'example.com/fpga': '1' }, { extendedResourceClaimStatus }), /fpga requested/)
+})
+
+t.test("a StatefulSet's pod has the subdomain of its serviceName, whatever the template says", async (t) => {
+  const problemsOf = (subdomain?: string): string[] => {
+    const script = new Script()
+    const template = { metadata: { labels }, spec: { subdomain: 'other' } }
+    script.put('apps/v1', 'StatefulSet', own, { spec: { template } })
+    script.put('apps/v1', 'ControllerRevision', { ...own, name: 'a-1', uid: 'r' }, { data: { spec: { template } } })
+    const cluster = new History()
+    for (const event of script.events) cluster.apply(event)
+    const identity = { 'controller-revision-hash': 'a-1', 'apps.kubernetes.io/pod-index': '0', 'statefulset.kubernetes.io/pod-name': 'a-0' }
+    const ownerReferences = [{ uid: 'a', controller: true, blockOwnerDeletion: true }]
+    const metadata = { ...own, name: 'a-0', uid: 'p', labels: { ...labels, ...identity }, ownerReferences }
+    return [...wrongOrigin({ kind: 'Pod', metadata, spec: { hostname: 'a-0', subdomain } }, cluster)]
+  }
+  t.strictSame(problemsOf(), [])
+  t.match(problemsOf('other'), [/its subdomain/])
 })

@@ -23,11 +23,15 @@ export const templateOf = (revision: ApiObject): unknown => ({
   $patch: undefined,
 })
 
-/** A StatefulSet replaces volumes with its claims, and a DaemonSet the required node affinity. */
+/** A StatefulSet replaces volumes and the host's names, an indexed Job the hostname, and a DaemonSet the required node affinity. */
 function followsTemplate(pod: Pod, template: unknown, kind: string): boolean {
   const { metadata, spec } = (template ?? {}) as PodTemplateSpec
   const { podAffinity, podAntiAffinity } = spec?.affinity ?? {}
-  const replaced = { StatefulSet: { volumes: [] }, DaemonSet: { affinity: { podAffinity, podAntiAffinity } } }[kind]
+  const replaced = {
+    StatefulSet: { volumes: [], hostname: undefined, subdomain: undefined },
+    DaemonSet: { affinity: { podAffinity, podAntiAffinity } },
+    Job: indexOf(pod) === undefined ? {} : { hostname: undefined },
+  }[kind]
   return spec !== undefined && includes(pod, { metadata, spec: { ...spec, ...replaced } })
 }
 
