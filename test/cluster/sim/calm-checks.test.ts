@@ -31,17 +31,17 @@ t.test('a probe that fails once fails the run', async (t) => {
 })
 
 t.test('a cache that never catches up fails the run', async (t) => {
-  const afterWrite = (isPaused) =>
+  const afterWrite = (type?) =>
     messageOf({ nodes: 0, replicas: 1, prefills: true }, async (sim) => {
       const desired = new DesiredState({ sim, log: new CommitLog(sim) }, { durationMs: 0, steps: [] })
       await sim.settled()
-      if (isPaused)
-        await inject(sim.faultTarget, { type: 'pause', actors: ['scheduler'], pick: 'all' }, { id: 'pause', random: sim.context.random })
+      if (type) await inject(sim.faultTarget, { type, actors: ['scheduler'], pick: 'all' }, { id: 'pause', random: sim.context.random })
       await new User(sim, Promise.resolve()).create(configMaps, 'a')
       await desired.untilMet()
     })
-  t.equal(await afterWrite(false), '')
-  t.match(await afterWrite(true), /scheduler/)
+  t.equal(await afterWrite(), '')
+  t.equal(await afterWrite('hang'), '', 'the supervisor replaces an actor that hangs')
+  t.match(await afterWrite('pause'), /scheduler/)
 })
 
 t.test('the response to a generated request', async (t) => {

@@ -208,7 +208,13 @@ function isMissedByBudgets({ type, object, previous }: ObjectChange): boolean {
 
 /** Call it after the faults. Rejects with code 'Violated' if a cache does not catch up. */
 async function untilCachesAreCurrent({ sim: { context, supervisor } }: Parts): Promise<void> {
-  mustHold(violationsOfBusy(await laggingActors({ context, clock: context.clock, supervisor }, defaultBounds.convergenceMs)))
+  const { clock } = context
+  const deadline = clock.monotonic() + defaultBounds.convergenceMs
+  const lagging = (): ReturnType<typeof laggingActors> => laggingActors({ context, clock, supervisor }, defaultBounds.convergenceMs)
+  let busy = await lagging()
+  // An actor that hangs is reported at once, although the supervisor will replace it.
+  while (busy.length > 0 && clock.monotonic() < deadline) busy = await sleep(clock, pollMs.max).then(lagging)
+  mustHold(violationsOfBusy(busy))
 }
 
 /** Gives up after a few attempts, because no other request depends on this one. */
