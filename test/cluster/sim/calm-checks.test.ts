@@ -92,16 +92,16 @@ t.test('a watch that a healthy replica ends fails the run', async (t) => {
 })
 
 t.test('a write with an unknown outcome makes the run inconclusive, and fails it if no election explains that', async (t) => {
-  const unchecked = []
+  const goals = []
   const losing = (elects) => (service) => ({
     async txn() {
       if (elects) await service.transferLeadership()
       throw new CodedError('LeaderChanged', 'The outcome is unknown')
     },
   })
-  const work = (run) => administer({ ...run, options: { reporter: { unchecked: (reason) => unchecked.push(reason) } } })
+  const work = (run) => administer({ ...run, options: { reporter: { goal: (goal) => goals.push(goal) } } })
   t.equal(await withServices(losing(true), work), '')
-  t.equal(unchecked.length, 1)
+  t.match(goals, [{ measured: 0 }])
   t.match(await withServices(losing(false), work), /The outcome is unknown/)
 })
 

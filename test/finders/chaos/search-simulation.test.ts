@@ -122,6 +122,18 @@ t.test('a simulated run that is inconclusive or crashes prevents a pass', async 
   }
 })
 
+t.test('a simulated run that has only missed a goal is replaced once, by one of its kind', async (t) => {
+  const cutShort = { outcome: 'inconclusive', unchecked: ['cut short'], goals: [{ measured: 0, unmet: 'cut short' }] }
+  const searchAfter = (...results) => searchWith({ simulate: (number) => results[number - 1], threads: 1 })
+  const replaced = await searchAfter(cutShort)
+  t.match(replaced, { outcome: 'passed', seeds: { length: required + 1 } })
+  t.equal((replaced.seeds[1] - replaced.seeds[0]) % required, 0)
+  t.equal((await searchAfter(cutShort, cutShort)).outcome, 'inconclusive')
+  t.equal((await searchAfter(cutShort, failure)).outcome, 'failed')
+  t.equal((await searchAfter({ ...cutShort, unchecked: ['cut short', 'the check gave up'] })).outcome, 'inconclusive')
+  t.equal((await searchAfter({ ...cutShort, crashes: [{ expected: false }] })).outcome, 'inconclusive')
+})
+
 t.test('a resumed search makes each run that has not passed', async (t) => {
   const { seeds } = await searchWith()
   const interrupted = await searchWith({ simulate: (number, stop) => number === 10 && stop.abort(), allowPartial: true })

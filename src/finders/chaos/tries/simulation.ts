@@ -14,6 +14,9 @@ import { isListOf, isTextList } from '../../../faults/verdicts/search/merge.js'
 /** The simulated runs that a search needs for a pass. They go once through the kinds of run, in a little over a minute of CPU time. */
 export const simulatedRunsDefault = 29
 
+/** A run that has only missed a goal is replaced by the one this many seeds later, which is of the same kind. */
+const substituteOffset = simulatedRunsDefault * 1e9
+
 export interface Simulator {
   /** How many runs can be in progress at once. */
   readonly threads: number
@@ -54,6 +57,12 @@ export interface SimulatedRuns {
 }
 
 export const specOf = (seed: string): RunSpec => ({ scenario: 'everything', seed })
+
+const hasCrashed = ({ crashes = [] }: RunResult): boolean => crashes.some(({ expected }) => !expected)
+
+/** A goal is a check that a run's own faults can cut short without a bug, such as by an election. */
+const missesOnlyGoals = ({ goals = [], unchecked = [] }: RunResult): boolean =>
+  unchecked.length > 0 && unchecked.every((line) => goals.some(({ unmet }) => unmet === line))
 
 export class SimulatedSearch {
   readonly #simulator: Simulator
@@ -118,9 +127,9 @@ export class SimulatedSearch {
     if (errors.length > 0) throw errors[0]
   }
 
-  async #run(number: number): Promise<void> {
+  async #run(number: number, isSubstitute = false): Promise<void> {
     const block = Math.floor((number - 1) / this.#required)
-    const seed = String(this.#firstSeed + block * this.#stride + ((number - 1) % this.#required))
+    const seed = String(this.#firstSeed + block * this.#stride + ((number - 1) % this.#required) + (isSubstitute ? substituteOffset : 0))
     const spec = specOf(seed)
     const keep = (outcome: SimulatedRun['outcome'], message: string, plan?: Plan): void => {
       this.#others.set(number, { number, seed, outcome, message, replay: this.#simulator.replayOf(spec), ...(plan && { plan }) })
@@ -131,8 +140,9 @@ export class SimulatedSearch {
       if (result.outcome === 'failed') {
         this.#failures.set(seed, result)
         keep('failed', result.message, result.plan)
-      } else if (result.outcome === 'inconclusive') keep('inconclusive', result.unchecked?.join('\n') ?? result.message)
-      else if (result.crashes?.some(({ expected }) => !expected)) keep('inconclusive', 'an actor crashed')
+      } else if (!isSubstitute && missesOnlyGoals(result) && !hasCrashed(result)) await this.#run(number, true)
+      else if (result.outcome === 'inconclusive') keep('inconclusive', result.unchecked?.join('\n') ?? result.message)
+      else if (hasCrashed(result)) keep('inconclusive', 'an actor crashed')
       else {
         this.#others.delete(number)
         this.#passed++

@@ -3,7 +3,7 @@
  * models predict. Restarts, snapshots and changes of the members come in between, so the state must also survive those.
  *
  * A write's outcome can still be unknown after an election, or on a follower that catches up by a snapshot. The model then cannot go on,
- * so the run is inconclusive.
+ * so the run is inconclusive, and a search passes only if another of its runs comes to the end.
  */
 import { sleep } from '../../../../base/clock.js'
 import { codeOf } from '../../../../base/errors.js'
@@ -60,6 +60,7 @@ export async function administer(run: Run): Promise<void> {
   Object.assign(keys, { revision, compacted: compactRevision })
   const drawn = steps.flatMap(([step, times]) => Array.from({ length: Math.floor(times + random.float()) }, () => step))
   const upsets = countUpsets(run)
+  let isComplete = true
   try {
     for (const step of [...random.shuffle(drawn), writeAsClient, compareReplicas]) {
       upsets.count = 0
@@ -67,9 +68,14 @@ export async function administer(run: Run): Promise<void> {
     }
   } catch (error) {
     if (codeOf(error) !== 'LeaderChanged' || upsets.count === 0) throw error
-    run.options.reporter.unchecked("A write with an unknown outcome ended the comparison of the store's responses with a model")
+    isComplete = false
     await cleanUp(admin)
   }
+  run.options.reporter.goal({
+    measured: Number(isComplete),
+    met: "the store's responses to a whole sequence of requests, against a model",
+    unmet: "A write with an unknown outcome ended the comparison of the store's responses with a model",
+  })
   await compareHashes(run)
 }
 
