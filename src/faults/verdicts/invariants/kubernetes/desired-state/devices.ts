@@ -35,7 +35,7 @@ function choicesOf({ spec }: ResourceClaim): { readonly deviceClassName: string;
   return exactly ? [exactly] : [...firstAvailable]
 }
 
-export function extendedRequestsOf({ spec }: Pod): [name: string, amount: string][] {
+function extendedRequestsOf({ spec }: Pod): [name: string, amount: string][] {
   return (spec?.containers ?? [])
     .flatMap(({ resources }) => Object.entries(resources?.requests ?? {}))
     .filter(([name]) => name.includes('/'))
