@@ -563,7 +563,7 @@ t.test("the desired state waits for a Job's back-off, but not for a controller t
       await user.create(api.namespaces, 'gen-a')
       await sim.settled()
       const containers = [{ name: 'main', image: 'busybox:1', command: ['sh', '-c', 'exit 1'] }]
-      await user.create(api.jobs, 'gen-a/a', { spec: { backoffLimit: 4, template: template('a', { containers, restartPolicy: 'Never' }) } })
+      await user.create(api.jobs, 'gen-a/a', { spec: { backoffLimit: 6, template: template('a', { containers, restartPolicy: 'Never' }) } })
       await sim.settled()
       const drift = { type: 'clock-drift', actors: ['job-controller'], pick: 'all', rate } as const
       await inject(sim.faultTarget, drift, { id: 'drift', random: sim.context.random })

@@ -50,7 +50,7 @@ const invariant: CommitLogInvariant = 'DesiredStateReached'
 const attemptsMax = 3
 /** The other requests wait for the end of the faults, because some rules are exact only then. */
 const shareUnderFaults = 0.6
-const firstJobBackOffMs = 10_000
+const jobBackOffMs = { first: 10_000, max: 600_000 }
 const pollMs = { first: 20, max: 1_000 }
 
 export function isGenerated(object: KubeObject): boolean {
@@ -145,27 +145,31 @@ export class DesiredState {
    * As upstream, no event tells a controller that a refused create would now succeed, and its back-off can last 1000 s. A Job's back-offs
    * can also add up to more than the time limit. The wait excuses the findings only if something is then created. A retry that only corrects
    * a status shows that the controller had missed a change, unless a fault has made the last write of that status fail.
+   * Only a Job's back-off extends the limit more than once.
    */
-  async #afterBackOffs(overdue: readonly Finding[]): Promise<readonly Finding[]> {
+  async #afterBackOffs(overdue: readonly Finding[], isFirst = true): Promise<readonly Finding[]> {
     const { sim, log } = this.#run
     const seen = this.#applied
     const keys = overdue.flatMap(({ objects }) => objects).map((object) => object.split(' ')[1])
     const timers = await tasksOfActors(sim.supervisor, ['timer'])
     const retries = timers.filter(({ isRetry, what, inMs = 0 }) => {
       const key = what.split(' ')[1] ?? ''
-      return keys.includes(key) && (isRetry || inMs <= this.#jobBackOffMs(key))
+      return keys.includes(key) && ((isRetry && isFirst) || inMs <= this.#jobBackOffMs(key))
     })
     if (retries.length === 0) return overdue
     const unmet = await this.#poll(Math.max(...retries.map(({ inMs = 0 }) => inMs)))
     const hasCreated = log.objects.slice(seen).some((write) => write.type === 'ADDED' && isGenerated(write.object) && !isHeartbeat(write))
-    return hasCreated || !this.#hasRecovered ? unmet : overdue
+    if (!hasCreated && this.#hasRecovered) return overdue
+    return hasCreated && unmet.length > 0 && this.#wrongWrites.length === 0 ? this.#afterBackOffs(unmet, false) : unmet
   }
 
   /** How long the Job with this key may wait before it replaces a failed pod. */
   #jobBackOffMs(key: string): number {
     const [namespace, name = ''] = key.split('/')
-    const failed = this.#cluster.get<Job>('batch/Job', namespace, name)?.status?.failed
-    return failed ? firstJobBackOffMs * 2 ** (failed - 1) : Number.NEGATIVE_INFINITY
+    const job = this.#cluster.get<Job>('batch/Job', namespace, name)
+    const failed = job?.status?.failed ?? 0
+    const mayRetry = failed > 0 && failed <= (job?.spec?.backoffLimit ?? 0)
+    return mayRetry ? Math.min(jobBackOffMs.first * 2 ** (failed - 1), jobBackOffMs.max) : Number.NEGATIVE_INFINITY
   }
 
   /** Returns some of the findings, and none only if all rules hold. It begins with the objects that were not at rest the last time. */
