@@ -46,7 +46,7 @@ export const rooms: Readonly<Record<string, Readonly<Record<string, readonly str
     dashboard: ['.'],
     site: ['user-actors', '.', 'playground', 'dashboard'],
   },
-  library: { tasks: [], '.': ['tasks'], runners: ['.'] },
+  library: { 'simulated-cluster': [], tasks: ['simulated-cluster'], '.': ['simulated-cluster', 'tasks'], runners: ['.'] },
   cli: {
     'local-clusters': [],
     'kind/config': ['local-clusters'],
