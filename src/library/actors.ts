@@ -41,15 +41,18 @@ export type {
   Actor,
   ActorContext,
   ActorRef,
+  AnyState,
   FaultBudget,
   Handlers,
   HandlersOf,
   Heal,
   MessageOf,
   Properties,
+  RefTo,
   SequentialSpec,
   StableStorage,
   States,
+  StorageOf,
   SupervisorDefinition,
   SupervisorOptions,
   System,
@@ -57,6 +60,7 @@ export type {
   SystemOptions,
   WorkerDefinition,
   WorkerOptions,
+  WorkersOf,
 } from '../study/user-actors/types.js'
 
 import { requireNodeGlobals, requireThreads, requireUnbundled } from '../base/platform/environment.js'
@@ -97,13 +101,13 @@ export interface CheckOptions extends Pick<RunOptions, 'signal'> {
   readonly trace?: string
 }
 
-export interface Outcome extends Assessment {
+export interface Outcome<Value = unknown> extends Assessment {
   /** The run's seed. */
   readonly seed: string
-  /** Why the run failed. Empty if it passed. */
+  /** Why the run failed or is inconclusive. Empty if it passed. */
   readonly message: string
-  /** What the scenario returned. */
-  readonly value: unknown
+  /** What the scenario returned, unless it has failed. */
+  readonly value: Value | undefined
   /** The actors that crashed. Kills are not listed. */
   readonly crashes: readonly Crash[]
   /** What looks wrong but does not decide the run, such as a supervisor that gave up. */
@@ -112,14 +116,16 @@ export interface Outcome extends Assessment {
   readonly unchecked: readonly string[]
 }
 
-export interface SimulatedOutcome extends Outcome {
+export interface SimulatedOutcome<Value = unknown> extends Outcome<Value> {
   /** A hash of every event. The same seed gives the same hash. */
   readonly hash: string
 }
 
-export interface SweepOutcome extends Assessment {
+export interface SweepOutcome<Value = unknown> extends Assessment {
   /** The number of runs. */
   readonly runs: number
+  /** The `value` of each run, in the order of the seeds. */
+  readonly values: readonly (Value | undefined)[]
   /** The runs that failed. */
   readonly failed: readonly SimulatedOutcome[]
   /** The other runs that had an undeclared crash. Absent if there are none. */
@@ -181,16 +187,23 @@ export async function runOnThreads(module: string | URL, options: RunOptions = {
   const run = { file, seed, originMs, recorder: trace?.recorder, signal, onLog }
   const { failure, ...found } = await runThreads(definition, run).finally(() => checkSignal(signal))
   await trace?.save({ troupeTrace: 1, troupeVersion, source: 'cluster', epochMs, ...presentationOf(definition) })
-  return { seed, message: failure ?? '', ...found }
+  return { seed, message: failure ?? found.unchecked.join('\n'), ...found }
 }
 
 /** Runs a system, or a module's, on this thread in virtual time. A failed run resolves with `outcome: 'failed'`. */
-export async function simulate(system: SystemDefinition | string | URL, options: SimulateOptions = {}): Promise<SimulatedOutcome> {
+export async function simulate<Value = unknown>(
+  system: SystemDefinition<Value> | string | URL,
+  options: SimulateOptions = {},
+): Promise<SimulatedOutcome<Value>> {
   checkOptions('simulate()', options, { ...runSchemas, strategy: string, schedule: string })
   return simulateOnce(system, options)
 }
 
-async function simulateOnce(system: SystemDefinition | string | URL, options: SimulateOptions, tally?: Tally): Promise<SimulatedOutcome> {
+async function simulateOnce<Value>(
+  system: SystemDefinition<Value> | string | URL,
+  options: SimulateOptions,
+  tally?: Tally,
+): Promise<SimulatedOutcome<Value>> {
   requireNodeGlobals()
   const { strategy, schedule, signal, onLog = () => {} } = options
   const seed = String(options.seed ?? 1)
@@ -201,8 +214,8 @@ async function simulateOnce(system: SystemDefinition | string | URL, options: Si
   const { systemScenario } = await import('../study/user-actors/simulation.js')
   const { scopeOf } = await import('../study/user-actors/drivers/model-scope.js')
   const manyListeners = (target: AbortSignal): void => setMaxListeners(0, target)
-  let value: unknown
-  const scenario = systemScenario(definition, scopeOf(definition), (returned) => void (value = returned))
+  let value: Value | undefined
+  const scenario = systemScenario(definition, scopeOf(definition), (returned) => void (value = returned as Value))
   const result = await executeRun(
     { seed, strategy, schedule },
     { turn: nextTurn, scenario, onLog, signal, manyListeners, ...(trace ? { trace: trace.recorder } : {}) },
@@ -210,7 +223,8 @@ async function simulateOnce(system: SystemDefinition | string | URL, options: Si
   checkSignal(signal)
   await trace?.save(simulationHeader(seed, scenario.presentation))
   tally?.add('seeds', result)
-  const { outcome, checked, notChecked, message, hash, crashes = [], warnings = [], unchecked = [] } = result
+  const { outcome, checked, notChecked, hash, crashes = [], warnings = [], unchecked = [] } = result
+  const message = outcome === 'inconclusive' ? unchecked.join('\n') : result.message
   return { seed, outcome, checked, notChecked, message, value, hash, crashes, warnings, unchecked, troupeVersion }
 }
 
@@ -233,16 +247,21 @@ export async function check(system: SystemDefinition | string | URL, options: Ch
   return result
 }
 
-/** Simulates many seeds, one after another, and returns the runs that failed. */
-export async function sweep(system: SystemDefinition | string | URL, options: SweepOptions): Promise<SweepOutcome> {
+/** Simulates many seeds, one after another, and returns their values and the runs that failed. */
+export async function sweep<Value = unknown>(
+  system: SystemDefinition<Value> | string | URL,
+  options: SweepOptions,
+): Promise<SweepOutcome<Value>> {
   checkOptions('sweep()', options, { seeds: anything, strategy: string, signal: signalSchema })
   const { seeds, ...common } = options
   checkValue('sweep(): seeds', seeds, positiveInteger)
   const tally = new Tally()
   const notable: SimulatedOutcome[] = []
+  const values: (Value | undefined)[] = []
   for (let seed = 1; seed <= seeds; seed++) {
     const outcome = await simulateOnce(system, { ...common, seed }, tally)
+    values.push(outcome.value)
     if (isNotable(outcome)) notable.push(outcome)
   }
-  return { ...tally.assess(), runs: seeds, ...groupRuns(notable) }
+  return { ...tally.assess(), runs: seeds, values, ...groupRuns(notable) }
 }

@@ -17,6 +17,8 @@ export interface WorkerContext extends Pick<Context, 'self' | 'clock' | 'random'
   actor(name: string): Pick<ActorRef<Protocol>, 'call' | 'cast'>
   /** The clock for a timer with this callback, so that the model checker can report which timers fired. */
   clockFor?(run: () => unknown): Clock
+  /** Likewise for the user's sleep(), and for the pause after a call to an actor that is down. */
+  readonly clocks?: { readonly sleep: Clock; readonly failedCall: Clock }
 }
 
 /** The port behind one actor's stable storage. */
@@ -94,7 +96,7 @@ function packed(context: WorkerContext, what: string, value: unknown, format: 'm
 }
 
 export function createEnvironment(context: WorkerContext, names: readonly string[]): Environment {
-  const { clock, random, log, signal } = context
+  const { clock, random, log, signal, clocks = { sleep: clock, failedCall: clock } } = context
   const call = async (name: string, method: string, message: unknown, options?: CallOptions): Promise<unknown> => {
     checkCallOptions(options)
     try {
@@ -103,7 +105,7 @@ export function createEnvironment(context: WorkerContext, names: readonly string
       // A dead actor must not get to run its catch blocks.
       if (signal.aborted) return new Promise(() => {})
       // This failure is immediate, so a retry loop would keep time from passing.
-      if (codeOf(error) === 'ActorNotRunning') await sleep(clock, 1)
+      if (codeOf(error) === 'ActorNotRunning') await sleep(clocks.failedCall, 1)
       throw error
     }
   }
@@ -113,7 +115,7 @@ export function createEnvironment(context: WorkerContext, names: readonly string
     now: () => clock.now(),
     sleep(ms) {
       checkMs('sleep', ms, 0)
-      return sleep(clock, ms)
+      return sleep(clocks.sleep, ms)
     },
     actor(name) {
       checkName(name, names)

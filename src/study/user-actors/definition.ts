@@ -30,6 +30,7 @@ import { faultKinds } from './model/protocol.js'
 import { cloneData } from './packing.js'
 import type {
   Actor,
+  AnyState,
   HandlerSource,
   SupervisorDefinition,
   SupervisorOptions,
@@ -37,6 +38,7 @@ import type {
   SystemOptions,
   WorkerDefinition,
   WorkerOptions,
+  WorkersOf,
 } from './types.js'
 
 export const atLeast = (min: number): Schema<number> =>
@@ -71,18 +73,24 @@ export function checkSignal(signal: AbortSignal | undefined): void {
 }
 
 /** An actor as the child of a supervisor. */
-export function worker<Config = undefined>(actor: Actor<Config, HandlerSource>, options: WorkerOptions<Config> = {}): WorkerDefinition {
+export function worker<Config = undefined, H extends HandlerSource = HandlerSource, State extends object = AnyState>(
+  actor: Actor<Config, H, State>,
+  options: WorkerOptions<Config> = {},
+): WorkerDefinition<H, State> {
   check('worker(): the actor', actor, callback)
   checkOptions('worker()', options, { config: anything, restart: oneOf('permanent', 'transient', 'temporary') })
   try {
-    return { ...cloneData(options), type: 'worker', actor: actor as Actor<never> }
+    return { ...cloneData(options), type: 'worker', actor: actor as unknown as Actor<never> }
   } catch (error) {
     throw new CodedError('InvalidOption', `worker(): config must be plain data: ${messageOf(error)}`)
   }
 }
 
 /** Starts its children in order, and restarts them when they exit. The keys are their names, which are unique in the system. */
-export function supervisor(children: SupervisorDefinition['children'], options: SupervisorOptions = {}): SupervisorDefinition {
+export function supervisor<Children extends SupervisorDefinition['children']>(
+  children: Children,
+  options: SupervisorOptions = {},
+): SupervisorDefinition<WorkersOf<Children>> {
   check('supervisor(): the children', children, anyObject)
   for (const [name, child] of Object.entries(children)) {
     check('supervisor(): a name', name, childName)
@@ -100,7 +108,8 @@ const reservedNames = [scenarioName, 'cluster', 'root', 'troupe']
 const properties = where(anyObject, 'an object of functions', (all) => Object.values(all).every((one) => typeof one === 'function'))
 
 /** A supervision tree and the scenario to run against it. Make it a module's default export. */
-export function defineSystem(options: SystemOptions): SystemDefinition {
+export function defineSystem<Workers, Value>(given: SystemOptions<Workers, Value>): SystemDefinition<Value> {
+  const options = given as SystemOptions<unknown, Value>
   checkOptions('defineSystem()', options, {
     title: string,
     question: string,

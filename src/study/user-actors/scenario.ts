@@ -166,7 +166,7 @@ function createSystem(
   return {
     ...environment,
     ...createFaults(names, host.faults, faults),
-    actor: (name) => warnOfMissingHandlers(environment.actor(name), host) as never,
+    actor: (name: string) => warnOfMissingHandlers(environment.actor(name), host) as never,
     // The hosts seed their actors differently. This way a seed chooses the same faults on both.
     random: createRandom(`${host.seed}/${scenarioName}`),
     choose: chooser(context, host),

@@ -41,8 +41,9 @@ t.test('a seed decides the run', { timeout }, async (t) => {
   const hash = async (seed) => (await simulate(tour, { seed })).hash
   t.equal(await hash(1), await hash('1'))
   t.not(await hash(1), await hash(2))
-  const { checked: _, notChecked: __, ...swept } = await sweep(tour, { seeds: 20, strategy: 'portfolio' })
+  const { checked: _, notChecked: __, values, ...swept } = await sweep(tour, { seeds: 20, strategy: 'portfolio' })
   t.same(swept, { outcome: 'passed', runs: 20, failed: [], troupeVersion })
+  t.equal(new Set(values).size, 20)
 })
 
 t.test('a failed run names its cause', async (t) => {
@@ -140,4 +141,11 @@ t.test("simulate() leaves the process's listener limit alone, and does not warn"
   const warnings = t.capture(process, 'emitWarning')
   const { outcome } = await simulate(systemOf(idle, (context) => Promise.all(Array.from({ length: 30 }, () => context.sleep(10)))))
   t.same([outcome, EventEmitter.defaultMaxListeners, warnings()], ['passed', 10, []])
+})
+
+t.test('a run on threads says why it cannot check invariants', async (t) => {
+  const source = `import { defineSystem, supervisor, worker } from '${new URL('../../../src/library/actors.js', import.meta.url)}'
+    export default defineSystem({ root: supervisor({ a: worker(() => ({})) }), scenario() {}, invariants: { holds: ({ a }) => !a.x } })`
+  const result = await runOnThreads(`${t.testdir({ 'system.mjs': source })}/system.mjs`)
+  t.match(result, { outcome: 'inconclusive', message: /^`invariants` applies only to a simulation.*Use simulate\(\)/ })
 })

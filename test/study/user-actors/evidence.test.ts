@@ -228,3 +228,41 @@ t.test('different runs of a sweep can meet different `sometimes` properties', as
   t.has(await sweep(of(['a', 'b']), { seeds: 8 }), { outcome: 'passed' })
   t.match(await sweep(of(['a']), { seeds: 2 }), { outcome: 'inconclusive', notChecked: ['Sometimes "b" never held'] })
 })
+
+t.test("a report has only the user's own timers", async (t) => {
+  const server = ({ storage }) => ({ ask: () => storage.set('asked', true) })
+  const client = ({ actor, storage }) => ({
+    go: () =>
+      actor('server')
+        .call('ask')
+        .catch(({ code }) => storage.set('error', code)),
+  })
+  const scenario = ({ actor, until }) =>
+    until('asked', () =>
+      actor('client')
+        .call('go')
+        .then(() => true),
+    )
+  const options = { scenario, faults: { crashes: 1, crashable: ['server'] } }
+  const { checked, notChecked } = await check(systemOf({ server, client }, options), { seeds: 200 })
+  t.notMatch([...checked, ...notChecked].join('\n'), /sleep\(\)|Timer (failed call|scenario)/)
+  const invariants = { reached: ({ client }) => client.error !== 'ActorNotRunning' }
+  const steps = JSON.stringify((await check(systemOf({ server, client }, { ...options, invariants }), { seeds: 200 })).counterexample.steps)
+  t.match(steps, 'Fail the call of client to an actor that is down')
+  t.notMatch(steps, 'Fire the timer of client')
+  const sleeper = ({ sleep }) => ({ go: () => sleep(5) })
+  t.match(
+    (await check(systemOf({ tx: sleeper }, { scenario: go, faults: {} }), { seeds: 5 })).checked.join(),
+    'Timer of sleep() in tx fired',
+  )
+})
+
+t.test("a sweep returns each run's value", async (t) => {
+  const system = systemOf({ tx: idle }, { scenario: ({ random }) => random.below(1e9) })
+  const alone = await Promise.all([1, 2, 3].map((seed) => simulate(system, { seed })))
+  t.same(
+    (await sweep(system, { seeds: 3 })).values,
+    alone.map(({ value }) => value),
+  )
+  t.equal(new Set(alone.map(({ value }) => value)).size, 3)
+})

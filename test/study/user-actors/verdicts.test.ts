@@ -21,11 +21,12 @@ const failures = {
   undeclared: failed(/^a crashed: out of paper\n {2}No entry of expectedCrashes/),
 }
 
+const neverAffected = 'partition() of a from b never affected a message'
 const passes = {
   healthy: passed(),
   declared: passed({ crashes: [{ actor: 'a', message: 'disk full', count: 1, expected: true }] }),
   actingFault: passed(),
-  idleFault: passed({ outcome: 'inconclusive', unchecked: ['partition() of a from b never affected a message'] }),
+  idleFault: passed({ outcome: 'inconclusive', message: neverAffected, unchecked: [neverAffected] }),
   notAwaited: passed({ warnings: ['The scenario returned while it was waiting until pigs fly. Is an await missing?'] }),
 }
 

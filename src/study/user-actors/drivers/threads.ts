@@ -53,7 +53,9 @@ export async function runThreads(
   const warnings = new Set<string>()
   const obligations = (['invariants', 'eventually', 'sometimes', 'faults'] as const)
     .filter((option) => Object.keys(definition[option] ?? {}).length > 0)
-    .map((option) => unmeasured(`\`${option}\` applies only to a simulation, which can stop every actor between two events`))
+    .map((option) =>
+      unmeasured(`\`${option}\` applies only to a simulation, which can stop every actor between two events. Use simulate() or check()`),
+    )
   let failure: string | undefined
   let isOver = false
   let end = (): void => {}

@@ -7,6 +7,7 @@ import { noHistory } from '../operations.js'
 import { PropertyWatch } from '../properties.js'
 import type { SystemDefinition } from '../types.js'
 import { cached } from './cached.js'
+import { isOwnSite } from './own-timers.js'
 import { type FaultKind, faultKinds } from './protocol.js'
 
 export const longestMsDefault = 1_000
@@ -99,7 +100,8 @@ export class Evidence {
 
   /** A timeout that is always cancelled in time is listed, but a correct system can have one. */
   #timerObligations(optional: boolean): Obligation[] {
-    return [...this.#timers].flatMap(([site, { fired, cancelled, longestMs }]) => {
+    const ofUser = [...this.#timers].filter(([site]) => !isOwnSite(site))
+    return ofUser.flatMap(([site, { fired, cancelled, longestMs }]) => {
       const timer = `Timer ${shorten(site.replace(/\s+/g, ' '), 100)}`
       const advice = "Shorten it, or add 'timers' to faults.optional"
       const isTooLong = fired + cancelled > 0 && longestMs.abandoned > similarLength * longestMs.fired

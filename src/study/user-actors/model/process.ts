@@ -27,6 +27,7 @@ import type { SystemDefinition, WorkerDefinition } from '../types.js'
 import { cached } from './cached.js'
 import { isOption, Message, optionOf } from './message.js'
 import { actorsNamedBy } from './named-actors.js'
+import { ownSites } from './own-timers.js'
 import type { Verdict } from './protocol.js'
 
 export type Input =
@@ -261,7 +262,8 @@ export class Process {
     const log = ({ at: _, ...record }: LogRecord): void => this.emit({ type: 'log', record })
     return {
       self: { role, name, incarnation },
-      clock: this.#clock(`of sleep() in ${name}`),
+      clock: this.#clock(ownSites.scenario),
+      clocks: { sleep: this.#clock(`of sleep() in ${name}`), failedCall: this.#clock(ownSites.failedCall) },
       clockFor: (run) => {
         const source = sourceOf(run)
         return cached(clocks, source, () => this.#clock(cached(sites, source, () => `\`${source}\``)))

@@ -13,6 +13,7 @@ import { type Choice, isBetweenActors, isCut, isPaused } from './choices.js'
 import type { Evidence } from './evidence.js'
 import type { Local, LocalStep, Locals } from './local.js'
 import { failureOf, isOption, Message } from './message.js'
+import { ownSites } from './own-timers.js'
 import type { Effect, Input, ScenarioEffect } from './process.js'
 import { type Budget, type FaultKind, faultKinds } from './protocol.js'
 import type { Supervision } from './supervision.js'
@@ -265,7 +266,7 @@ export class Transition {
     this.#rules.evidence.timer(site, 'fired', ms)
     this.#world.convergence &&= afterTimer(this.#world.convergence, ms)
     if (!hasFired(this.#world, name, site)) this.#world.fired = [...this.#world.fired, { name, site }]
-    this.events.push({ type: 'note', actor: name, detail: 'timer fires' })
+    this.events.push({ type: 'note', actor: name, detail: site === ownSites.failedCall ? 'call fails' : 'timer fires' })
     return this.#run(name, { type: 'timer', id }, cut)
   }
 

@@ -9,6 +9,7 @@ import { type Choice, isBetweenActors, isCut } from './choices.js'
 import { hiddenChanges, isHiddenChoice, isHiddenMessage, splitValues } from './hidden.js'
 import { isOption, type Message } from './message.js'
 import { type Position, pathTo } from './model.js'
+import { ownSites } from './own-timers.js'
 import type { Effect } from './process.js'
 import type { ActorView, ChoiceView, MessageView, ModelRun } from './protocol.js'
 import { visibleOf } from './transition.js'
@@ -43,6 +44,8 @@ function actionText({ type, at, cost, actor, flight, side = [] }: Choice, { now,
     case 'duplicate':
       return `Duplicate ${message}`
     case 'timer':
+      if (slots.find(({ name }) => name === actor)?.timers[0]?.site === ownSites.failedCall)
+        return `Fail the call of ${actor} to an actor that is down${when}`
       return `Fire the timer of ${actor}${when}`
     case 'crash':
       return `Crash ${actor}`
