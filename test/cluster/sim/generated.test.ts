@@ -570,7 +570,7 @@ t.test("the desired state waits for a Job's back-off, but not for a controller t
       await desired.untilMet()
     })
   t.equal(await afterFailures(1.01), '')
-  t.match(await afterFailures(0.1), /Job gen-a\/a: the number of active pods is 0/)
+  for (const rate of [0.1, 0.5]) t.match(await afterFailures(rate), /Job gen-a\/a: the number of active pods is 0/)
 })
 
 t.test('a relabelled pod excuses a stale budget only until the next rest', async (t) => {
