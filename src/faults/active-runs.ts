@@ -11,7 +11,13 @@ interface ActiveRunOptions extends OwnRunOptions {
   readonly outlastsReset?: boolean
 }
 
+/** Runs work that waits for the machine, such as reading a file or loading a module. In the simulator, no time passes meanwhile. */
+export type Outside = <T>(work: () => Promise<T>) => Promise<T>
+
+export const atOnce: Outside = (work) => work()
+
 export class ActiveRuns {
+  readonly #outside: Outside
   /** The runs that have faults active or still to come. */
   readonly #runs = new Map<AbortController, { readonly name: string; readonly healed: Promise<void> }>()
   /** The runs that a reset ends, until they have their verdict. */
@@ -19,6 +25,10 @@ export class ActiveRuns {
   #reset: Promise<unknown> | undefined
   /** As in OwnRunOptions, for every run. It may reset the cluster. */
   lastChecks: ((plan: Plan, context: RecoveryContext) => Promise<void>) | undefined
+
+  constructor(outside = atOnce) {
+    this.#outside = outside
+  }
 
   run(cluster: FaultTarget, plan: Plan, { outlastsReset, ...options }: ActiveRunOptions): Promise<ChaosResult> {
     const cancel = new AbortController()
@@ -39,7 +49,7 @@ export class ActiveRuns {
       await this.lastChecks(plan, context)
     }
     const start = async (): Promise<ChaosResult> =>
-      (await import('./nemesis.js')).runPlan(cluster, plan, { ...options, signal, onEvent, lastChecks })
+      (await this.#outside(() => import('./nemesis.js'))).runPlan(cluster, plan, { ...options, signal, onEvent, lastChecks })
     const result = (this.#reset ? this.#reset.then(start, start) : start()).finally(() => {
       onHealed()
       this.#undecided.delete(cancel)

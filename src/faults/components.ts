@@ -28,7 +28,9 @@ export interface ComponentStates {
 
 export interface Components {
   /** Records an active fault, and returns the function to call when the fault is healed. */
-  recordFault(fault: NamedFault): () => void
+  recordFault(fault: NamedFault, describe: () => string): () => void
+  /** One line for each active fault. */
+  describeFaults(): string[]
   /** Records a hang. A hang is never healed: it ends after `forMs`, or when the actor restarts. */
   recordHang(fault: NamedFault, forMs: number): void
   states(): ComponentStates
@@ -37,15 +39,16 @@ export interface Components {
 const workersIn = (node: TreeNode | undefined): TreeNode[] => (node?.type === 'worker' ? [node] : (node?.children.flatMap(workersIn) ?? []))
 
 export function createComponents(supervisor: () => Supervisor | undefined, host: FaultHost, clock: Clock): Components {
-  const faults = new Set<NamedFault>()
+  const faults = new Map<NamedFault, () => string>()
   const hangs = new Map<string, { readonly fault: NamedFault; readonly incarnation: number; readonly untilMs: number }>()
   function hangOf({ name, incarnation }: TreeNode): NamedFault | undefined {
     const hang = hangs.get(name)
     return hang?.incarnation === incarnation && clock.monotonic() < hang.untilMs ? hang.fault : undefined
   }
   return {
-    recordFault(fault) {
-      faults.add(fault)
+    describeFaults: () => [...faults.values()].map((describe) => describe()),
+    recordFault(fault, describe) {
+      faults.set(fault, describe)
       return () => void faults.delete(fault)
     },
     recordHang(fault, forMs) {
@@ -62,7 +65,7 @@ export function createComponents(supervisor: () => Supervisor | undefined, host:
         hang: hangOf(node),
         lease: leases.get(node.name),
       }))
-      return { components, faults: [...faults] }
+      return { components, faults: [...faults.keys()] }
     },
   }
 }

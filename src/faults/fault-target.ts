@@ -1,6 +1,6 @@
 /**
- * The FaultTarget port: the live or simulated cluster that a plan runs against. cluster/threads/handle/chaos.ts and sim/fault-target.ts implement
- * it.
+ * The FaultTarget port: the live or simulated cluster that a plan runs against. cluster/threads/handle/thread-target.ts and
+ * sim/fault-target.ts implement it.
  */
 
 import type { Clock } from '../base/clock.js'

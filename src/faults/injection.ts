@@ -4,6 +4,7 @@ import { chooseActors, commandsOf, type Fault, faultCatalog } from './catalog.js
 import { sendCommands } from './commands.js'
 import type { FaultTarget, InjectOptions, Lapse } from './fault-target.js'
 import { injectIntoNodes } from './nodes/inject.js'
+import { describeFault } from './plan/describe-fault.js'
 import { refusePlan } from './plan/plan-reader.js'
 import { injectIntoPods } from './pods/inject.js'
 import { isOperation } from './types/operations.js'
@@ -30,7 +31,9 @@ export async function inject(cluster: FaultTarget, fault: Fault, options: Inject
   const injection = await apply(cluster, fault, options)
   const named = { id: options.id, type: fault.type, targets: injection.actors }
   if (fault.type === 'hang') cluster.components?.recordHang(named, fault.forMs ?? Number.POSITIVE_INFINITY)
-  const forget = faultCatalog[fault.type].lasts ? cluster.components?.recordFault(named) : undefined
+  const describe = (): string =>
+    `${options.id}: ${describeFault(fault)}, which ${injection.hits() > 0 ? 'has taken effect' : 'has not taken effect'}`
+  const forget = faultCatalog[fault.type].lasts ? cluster.components?.recordFault(named, describe) : undefined
   const heal = injection.heal.bind(injection)
   injection.heal = () => {
     forget?.()

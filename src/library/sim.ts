@@ -3,7 +3,7 @@
  * See docs/guides/simulate.md.
  *
  * ```ts
- * const { failed } = await directed({ controllers: { copier: { watches: configMaps, reconcile } }, run })
+ * const { runs } = await simulateCluster({ nodes: 3, seeds: 100 }, (cluster) => cluster.apply('web.yaml'))
  * ```
  */
 
@@ -33,6 +33,7 @@ import { parseWrittenPlan } from '../faults/plan/parse-plan.js'
 import { type CheckManifestsOptions, checkManifestSource } from '../finders/manifests/drivers/manifest-check.js'
 import type { ManifestResult } from '../finders/manifests/types.js'
 import { check, checkSignal, positiveInteger } from '../study/user-actors/definition.js'
+import type { ClusterRuns, ClusterTest, SimulateClusterOptions } from './simulated-cluster/options.js'
 import { loadScenario } from './tasks/drivers/scenario-file.js'
 
 export { type Clock, sleep, type Timer } from '../base/clock.js'
@@ -83,6 +84,7 @@ export type {
   PodTimeline,
   SourceLocation,
 } from '../finders/manifests/types.js'
+export type { ClusterRun, ClusterRuns, ClusterTest, SimulateClusterOptions } from './simulated-cluster/options.js'
 export type { CheckManifestsOptions, ManifestResult, ManifestSource, RunResult }
 
 /** A scenario object, the name of a built-in scenario, or the URL of a scenario module. Only a module runs on all cores. */
@@ -113,6 +115,8 @@ export interface SimRun extends RunResult {
 export interface SimRuns extends Assessment {
   /** The number of runs. */
   readonly runs: number
+  /** The `value` of each run, in order. */
+  readonly values: readonly unknown[]
   /** The runs that failed. */
   readonly failed: readonly SimRun[]
   /** The other runs that had an undeclared crash. Absent if there are none. */
@@ -136,6 +140,16 @@ export interface ManyOptions extends Omit<SimOptions, 'schedule'>, Abortable {
 const seeded = { seed: either(string, number), signal: abortSignal }
 const runOptions = { ...seeded, strategy: string, schedule: string, plan: anyObject, targets: strings, mutants: strings, coverage: boolean }
 const manyOptions = { ...runOptions, untilFail: boolean, onRun: callback }
+
+/**
+ * Calls the test with a new simulated cluster for each seed, and once more with the first seed to prove that it replays. Rejects at the
+ * first failure, with code 'SeedFailed' or 'NotDeterministic' and with `details.seed`. Rejects with 'Inconclusive' if evidence is missing,
+ * as when a controller never reconciled. See docs/guides/simulate.md.
+ */
+export async function simulateCluster<Value>(options: SimulateClusterOptions, test: ClusterTest<Value>): Promise<ClusterRuns<Value>> {
+  requireNodeGlobals()
+  return (await import('./simulated-cluster/seeds.js')).runSeeds(options, test)
+}
 
 /**
  * Runs a scenario once on this thread. A failed run resolves with `outcome: 'failed'`. Invalid input rejects with code 'InvalidOption',
@@ -258,6 +272,7 @@ function specOf({ seed = '1', plan, ...rest }: SimOptions, file: string | undefi
   return {
     ...rest,
     seed,
+    keepsValue: true,
     ...(plan === undefined ? {} : { plan: parseWrittenPlan(plan) }),
     ...(file === undefined ? {} : { scenarioFile: file }),
   }
@@ -294,11 +309,11 @@ async function many(
     return { ...(await result), replay }
   }
   const notable: SimRun[] = []
-  let runs = 0
+  const values: unknown[] = []
   try {
     for await (const run of inOrder(all, pool ? 2 * threads : 1, submit)) {
       tally.add(tally instanceof DirectedTally ? 'points' : 'seeds', run)
-      runs++
+      values.push(run.value)
       onRun?.(run)
       if (isNotable(run)) notable.push(run)
       if (untilFail && run.outcome === 'failed') break
@@ -306,5 +321,5 @@ async function many(
   } finally {
     await pool?.close()
   }
-  return { ...tally.assess(), runs, ...groupRuns(notable) }
+  return { ...tally.assess(), runs: values.length, values, ...groupRuns(notable) }
 }

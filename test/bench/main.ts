@@ -38,6 +38,7 @@ const benchmarks = [
   'recovery-targets',
   'failover',
   'sim',
+  'both-modes',
   'model',
   'hunt',
   'histories',

@@ -1,7 +1,10 @@
 /** Runs the examples of the embedding and envtest guides as typed, and checks what the guide says about the test runners. */
+
+import assert from 'node:assert/strict'
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import t from 'tap'
+import { simulateCluster } from '../../src/library/sim.js'
 import { docExamples } from '../support/doc-examples.js'
 import { noKubectl } from '../support/kubectl.js'
 
@@ -25,6 +28,7 @@ writeFileSync(join(dir, 'plain.config.mjs'), 'export default {}')
 t.test('node:test', async (t) => t.match((await sh(block('Write a first test', 'sh'))).stdout, /pass 3/))
 t.test('Vitest', async (t) => t.match((await sh(block('Vitest', 'sh'))).stdout, /2 passed/))
 t.test('Jest', async (t) => t.match((await sh(block('Jest', 'sh'))).stderr, /2 passed/))
+t.test('faults', async (t) => t.match((await sh(block('Inject faults', 'sh'))).stdout, /2 passed/))
 t.test('settled()', async (t) => t.match((await sh('node --test settled.node.mjs')).stdout, /pass 1/))
 t.test('a reset by hand', async (t) => t.equal((await sh('node reset.mjs')).stdout, 'true\n'))
 t.test('Jest in band has stopped the cluster when its run ends', async (t) => {
@@ -95,6 +99,47 @@ for (const [runner, { extension, head, flags }] of Object.entries(runners))
     t.equal(second, first)
     t.notOk(existsSync(first), 'the cluster was stopped')
   })
+
+for (const [runner, { extension, head, flags }] of Object.entries(runners))
+  t.test(`${runner}: a seed fails and replays, and so does a fault that hits nothing`, async (t) => {
+    const source = `${head}
+      ${runner === 'jest' ? "const { simulateCluster } = require('troupe/sim')" : "import { simulateCluster } from 'troupe/sim'"}
+      const options = { nodes: 0, runtime: 'sim', replicas: 1 }
+      const cluster = useCluster(options)
+      test('misses', () => cluster.chaos.inject({ type: 'api-error', code: 500, requests: { resource: 'secrets', verb: 'create' } }))
+      test('sleeps', () => simulateCluster(options, () => void Math.random()))
+      test('seeds', () => simulateCluster({ ...options, seeds: 50 }, async (cluster) => {
+        console.log('a log line is no disorder')
+        expect((await cluster.client.get('namespace/default')).metadata.uid).toMatch(/^[0-9]/)
+      }))`
+    writeFileSync(join(dir, `seeded-${runner}.test.${extension}`), source)
+    const run = (variable) => sh(`NO_COLOR=1 ${variable} ${runner} ${flags} seeded-${runner} 2>&1`, 1).then(({ stdout }) => stdout)
+    const output = await run('')
+    t.match(output, /never took effect/)
+    t.match(output, new RegExp(`used Math.random\\(\\) at \\S*seeded-${runner}.test.${extension}:6:`))
+    const [, seed, uid] = /Seed (\d+) failed \(run \d+ of 50\): expect.*?\b([a-f][\da-f]{7})-/s.exec(output)
+    t.match(await run(`TROUPE_SEED=${seed}`), new RegExp(`Seed ${seed} failed: expect.*${uid}.*To see its trace`, 's'))
+  })
+
+t.test("the guide's tests that need no socket pass in the simulator, twice alike", async (t) => {
+  const asyncFunction = (async () => {}).constructor
+  const matchers = (value) => ({ toEqual: (other) => assert.deepEqual(value, other) })
+  const tests = ['web.node.mjs', 'web.spec.mjs', 'settled.node.mjs', 'faults.spec.mts']
+    .flatMap((file) => [...readFileSync(join(dir, file), 'utf8').matchAll(/^test\(([^\n]*), async \(\) => \{\n(.*?)^\}\)/gms)])
+    .map(([, name, body]) => ({ name, body }))
+  const byHand = readFileSync(join(dir, 'reset.mjs'), 'utf8')
+    .replace(/^import .*|^const cluster .*/gm, '')
+    .replace('console.log', 'assert.ok')
+  tests.push({ name: 'reset', body: `await cluster.apply('web.yaml')\n${byHand}` })
+  const socketless = tests.filter(({ body }) => !body.includes('kubeconfigFor'))
+  t.equal(socketless.length, 8)
+  for (const { name, body } of socketless) {
+    const test = asyncFunction('cluster', 'assert', 'expect', body.replaceAll("'web.yaml'", JSON.stringify(join(dir, 'web.yaml'))))
+    const hashes = async () =>
+      (await simulateCluster({ nodes: 1, seeds: 2 }, (cluster) => test(cluster, assert, matchers))).runs.map(({ hash }) => hash)
+    t.same(await hashes(), await hashes(), name)
+  }
+})
 
 t.test('two commands with clusters of the same name each reach their own', async (t) => {
   const script = `

@@ -8,7 +8,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import t from 'tap'
-import { docExamples } from '../support/doc-examples.js'
+import { codeBlocks, docExamples } from '../support/doc-examples.js'
 
 const root = resolve(import.meta.dirname, '../../..')
 const cli = join(root, 'dist/src/cli/main.js')
@@ -26,6 +26,19 @@ t.test('the guide finds the bug, replays it and verifies the fix', { timeout: 30
   t.match((await sh(block('Fix it', 'sh'))).stderr, /stale-view +4 +0 +0/)
   t.match((await sh(block('Write a scenario', 'sh'))).stderr, 'Outcome: passed')
   t.match((await js(block('Use it in a test', 'js'))).stdout, /^[1-9]\d* runs passed/)
+})
+
+t.test("the guide's test runs under seeds, replays, steps and measures", { timeout: 600_000 }, async (t) => {
+  const { sh, block, dir } = docExamples(t, 'docs/guides/simulate.md')
+  writeFileSync(join(dir, 'web.yaml'), codeBlocks('docs/guides/embed.md').find(({ file }) => file === 'web.yaml').text)
+  const [seventh] = /seed 7 ended at [^']+/.exec((await sh(block('Write a test', 'sh'))).stdout)
+  const replayed = await sh(block('Replay a failure', 'sh'))
+  t.same(replayed.stdout.match(/seed \d+ ended at [^']+/g), [seventh])
+  const { stdout, stderr } = await sh(block('Replay a failure', 'sh', 1))
+  t.match(stderr, 'Outcome: passed')
+  t.match(stdout, /^seed 7 {2}ok {2}hash \w+ {2}(\d+) events.*the run ended without a failure\nevent \1 /ms)
+  t.match((await sh(block('Measure over the seeds', 'sh'))).stdout, /^apiserver +\d+ ms {2}[.\d]{50}$/m)
+  t.ok(readFileSync(join(root, 'docs/examples/simulate/delays.mjs'), 'utf8').trimEnd().split('\n').length <= 40)
 })
 
 t.test('the guide names both example files and quotes their current code', async (t) => {
@@ -48,7 +61,7 @@ t.test('invalid scenarios and flags are rejected before a run starts', async (t)
   const ofScheduler = JSON.stringify({ name: 'p', duration: '1s', steps: [{ fault: { type: 'kill', actors: 'scheduler' } }] })
   for (const [args, code, message] of [
     [['--scenario-file', join(directory, 'none.mjs')], 8, /file not found/],
-    [['--scenario-file', file('a.mjs', 'export const x = 1\n')], 8, /must export `scenario` or `run`, but exports x/],
+    [['--scenario-file', file('a.mjs', 'export const x = 1\n')], 8, /must export `test`, `scenario` or `run`, but exports x/],
     [['--scenario-file', file('b.mjs', 'export const scenario = {}\n')], 8, /must have a function `run\(sim\)`/],
     [['--scenario-file', file('c.mjs', 'this is no module\n')], 8, /Cannot load the scenario/],
     [['--strategy', 'fast'], 2, /available strategies: random, .*directed, exhaustive/],

@@ -84,10 +84,7 @@ t.test('an invalid plan is rejected with the path of the error', async (t) => {
     [step(pause, { every: '1s', for: '2s' }), 'steps[0].for must be shorter than "every" (1000 ms), so that injections do not overlap'],
     [step({ type: 'partition', a: ['store-1'], b: ['store-2', 'store-1'] }), 'steps[0].fault puts "store-1" on both sides of a partition'],
     [step({ type: 'drop', from: ['a'], to: ['b'], probability: 2 }), 'steps[0].fault.probability is 2, but must be a number from 0 to 1'],
-    [
-      step({ type: 'api-error', requests: {}, code: 418 }),
-      'steps[0].fault.code is 418, but must be one of 401, 403, 409, 410, 429, 500, 503, 504',
-    ],
+    [step({ type: 'api-error', requests: {}, code: 200 }), 'steps[0].fault.code is 200, but must be an integer from 400 to 599'],
     [
       step({ type: 'api-latency', requests: { verb: 'look' }, delayMs: 1 }),
       'steps[0].fault.requests.verb contains "look"; valid values: get, list, watch, create, update, patch, delete, deletecollection, connect, read, write, *',

@@ -9,8 +9,17 @@ export function defer(run: () => void): void {
 const turnsAhead = 64
 let waiting: (() => void)[] = []
 let scheduled = 0
+let isInBatch = false
+
+/** Whether the current code follows from a callback of nextTurn(), and not from a real timer or I/O. Nothing runs within a batch but its turns. */
+export const isInTurn = (): boolean => isInBatch
+
+function endBatch(): void {
+  isInBatch = false
+}
 
 function turn(): void {
+  isInBatch = true
   scheduled--
   const due = waiting
   waiting = []
@@ -25,4 +34,5 @@ export function nextTurn(run: () => void): void {
   waiting.push(run)
   if (scheduled > 0) return
   for (; scheduled < turnsAhead; scheduled++) setImmediate(turn)
+  setImmediate(endBatch)
 }

@@ -7,6 +7,7 @@ import { CodedError } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
 import type { Context } from '../../kernel/context.js'
 import type { StartSpec } from '../../kernel/host.js'
+import { OffsetClock } from '../../kernel/offset-clock.js'
 import { metricsActor } from '../../kubernetes/addons/metrics/actor.js'
 import { activatorActor } from '../../kubernetes/controllers/framework/activation/actor.js'
 import { electorActor } from '../../kubernetes/controllers/framework/election/actor.js'
@@ -18,7 +19,9 @@ import {
   createSimulatedMachine,
   createSimulatedRuntime,
   powerOffMachine,
+  realTimeDurations,
   type SimulatedMachine,
+  usualDurations,
 } from '../../kubernetes/node/runtime/simulated.js'
 import { CauseHistory } from '../../kubernetes/why/history.js'
 import type { StorePorts } from '../../store/actor.js'
@@ -58,6 +61,8 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
     machines.set(node, found)
     return found
   }
+  const machineClock = new OffsetClock(timeline.clock)
+  const durations = options.isTimedLikeThreads ? realTimeDurations : usualDurations
   const raft = createRaftInspector()
   const services = new Map<string, StoreService>()
   const causes = new CauseHistory()
@@ -114,10 +119,10 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
           life.abort()
         },
         ports: {
-          // Containers outlive their kubelet, so they use the timeline's clock and not the kubelet's.
+          // Containers outlive their kubelet, so they do not use its clock.
           runtime({ node }: { readonly node: string }, context: Context) {
             kubelets.add(node)
-            const shared = createSimulatedRuntime({ clock: timeline.clock, node, assumesSuccess: isLean, ...machine(node) })
+            const shared = createSimulatedRuntime({ clock: machineClock, durations, node, assumesSuccess: isLean, ...machine(node) })
             const runtime = connectedUntil(life.signal, shared)
             return hasRarePaths ? rareRuntime(runtime, rarePaths, context) : runtime
           },
@@ -134,7 +139,8 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
     services,
     volumeFolders,
     machineOf: (node) => machines.get(node)?.machine,
-    endContainers: (node) => powerOffMachine(machine(node).machine, timeline.clock.now()),
+    endContainers: (node) => powerOffMachine(machine(node).machine, machineClock.now()),
+    machineClock,
     raft,
     causes,
     rarePaths,

@@ -26,6 +26,7 @@ import {
   type StartSpec,
 } from '../../kernel/host.js'
 import type { HostDiagnostics } from '../../kernel/host-diagnostics.js'
+import { InjectedExits, type InjectionTarget } from '../../kernel/injected-exits.js'
 import type { Link } from '../../kernel/link.js'
 import type { ClockOffset } from '../../kernel/offset-clock.js'
 import type { Platform } from '../../kernel/platform.js'
@@ -33,6 +34,7 @@ import type { Protocol } from '../../kernel/protocol.js'
 import { createRecording, type HostObserver, type HostTraceEvent } from '../../kernel/recording.js'
 import type { RunningActor } from '../../kernel/running-actor.js'
 import { createSimLink, type Wire } from './link.js'
+import { restartMs, startMs } from './start-times.js'
 import type { Timeline } from './timeline.js'
 
 /** A behaviour with its simulated ports. Each incarnation gets a new one. */
@@ -59,7 +61,9 @@ export interface SimHostOptions {
   readonly clockOf?: (actor: string) => Clock
   /** Overrides parts of every actor's platform. */
   readonly platform?: Partial<Platform> | undefined
-  readonly actorMonitor?: ActorMonitorOptions
+  readonly actorMonitor?: ActorMonitorOptions | undefined
+  /** Whether a restart takes as long as that role's does on threads. Otherwise it is as quick as a first start. */
+  readonly isTimedLikeThreads?: boolean | undefined
 }
 
 export interface SimHost extends Host, HostDiagnostics, FaultHost, ClockHost {
@@ -76,6 +80,8 @@ export function createSimHost(options: SimHostOptions): SimHost {
   const incarnations = new Map<string, number>()
   const slots = new Map<string, number>()
   const actors = new Map<string, SimActor>()
+  /** The actors whose last incarnation did not stop in order. */
+  const failed = new Set<string>()
   const random = timeline.random.fork('host')
   const faults = createFaultTable((name) => actors.get(name))
   const actorMonitor = createActorMonitor(options.actorMonitor ?? {}, {
@@ -88,6 +94,7 @@ export function createSimHost(options: SimHostOptions): SimHost {
     faults,
     clocks: createClockOffsets(() => actors.values()),
     overseer: actorMonitor,
+    injectedExits: new InjectedExits(),
     random,
     announce(event) {
       for (const actor of [...actors.values()].sort((a, b) => (a.address.name < b.address.name ? -1 : 1)))
@@ -113,7 +120,8 @@ export function createSimHost(options: SimHostOptions): SimHost {
       })
       return Promise.resolve(own)
     },
-    ended(actor) {
+    ended(actor, { type }) {
+      if (type !== 'shutdown') failed.add(actor.address.name)
       if (actors.get(actor.address.name) === actor) actors.delete(actor.address.name)
     },
   }
@@ -130,7 +138,9 @@ export function createSimHost(options: SimHostOptions): SimHost {
       const { address, slot } = register(spec.role, spec.name)
       const actor = new SimActor(address, slot, shared, options.bind(spec, address))
       actors.set(spec.name, actor)
-      timeline.after(random.between(15, 40), `${spec.name} starts`, () => void actor.begin(spec.config, onRequest))
+      const isRestart = failed.delete(spec.name)
+      const delayMs = isRestart && options.isTimedLikeThreads ? restartMs(spec.role, random) : startMs(random)
+      timeline.after(delayMs, `${spec.name} starts`, () => void actor.begin(spec.config, onRequest))
       return actor
     },
     async join(name, behaviour) {
@@ -159,10 +169,11 @@ interface SharedState extends SimHostOptions {
   readonly random: { float(): number }
   readonly clocks: ClockOffsets
   readonly overseer: ActorMonitor
+  readonly injectedExits: InjectedExits
   announce(event: MonitorEvent): void
   running(): Address[]
   connect(from: SimActor, address: Address): Promise<Link>
-  ended(actor: SimActor): void
+  ended(actor: SimActor, reason: ExitReason): void
 }
 
 function crashOf(error: unknown): ExitReason {
@@ -208,6 +219,7 @@ class SimActor implements Incarnation {
     const { timeline, onLog, clockOf = timeline.clockOf } = this.#shared
     const { behaviour, ports } = this.#binding
     const { name, incarnation } = this.address
+    for (const fault of this.#shared.faults.of(name)) this.#shared.injectedExits.record(this.#target(), fault)
     try {
       await startActor(behaviour, {
         address: this.address,
@@ -257,6 +269,10 @@ class SimActor implements Incarnation {
     return { address: this.address, slot: this.#slot, at: this.#shared.timeline.clock.monotonic() }
   }
 
+  #target(): InjectionTarget {
+    return { name: this.address.name, incarnation: this, worker: undefined }
+  }
+
   #emit(event: HostTraceEvent): void {
     this.#shared.trace?.stage(event)
   }
@@ -288,15 +304,17 @@ class SimActor implements Incarnation {
     if (!this.#over) this.#actor?.directory(event)
   }
 
-  #end(reason: ExitReason): void {
+  #end(exit: ExitReason): void {
     if (this.#over) return
+    const injected = this.#shared.injectedExits.explains(this.#target(), exit, exit.code !== undefined && !exit.programmingError)
+    const reason = injected ? { ...exit, injected } : exit
     this.#over = true
     this.isReady = false
     this.#shared.timeline.note(`${this.address.name} ended ${reason.type}`)
     this.#actor?.halt()
     this.#emit({ type: 'ended', ...this.#self(), reason })
     for (const link of this.#links) link.close()
-    this.#shared.ended(this)
+    this.#shared.ended(this, reason)
     this.#shared.overseer.ended(this.address, reason)
     this.#binding.ended?.(reason)
     this.#shared.announce({ type: 'down', address: this.address, reason: reason.message })
@@ -343,6 +361,7 @@ class SimActor implements Incarnation {
 
   async fault(spec: FaultSpec) {
     this.#emit({ type: 'fault', ...this.#self(), detail: `${spec.layer} ${spec.type} (${spec.id})` })
+    this.#shared.injectedExits.record(this.#target(), spec)
     this.#actor?.fault(spec)
   }
   async heal(id: string) {

@@ -47,8 +47,8 @@ export interface OwnScenario {
   readonly kubernetesVersion?: string
   /** Your controllers, keyed by actor name. */
   readonly controllers?: Readonly<Record<string, OwnController>>
-  /** The workload. Any request can fail, and a request with no response may still have taken effect. */
-  readonly run: (sim: OwnScenarioContext) => Promise<void>
+  /** The workload. Any request can fail, and a request with no response may still have taken effect. It may return plain data, as the run's `value`. */
+  readonly run: (sim: OwnScenarioContext) => Promise<unknown>
   /** Checks the final state. Receives every object and returns one message per problem. */
   readonly finally?: (objects: readonly KubeObject[]) => readonly string[]
   /** Extra invariants to check throughout the run. */
@@ -92,7 +92,7 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
     topology: own.topology ?? 'api',
     nodes,
     replicas,
-    settings: () => ({ nodes, replicas, kubernetesVersion: own.kubernetesVersion, hasMetrics: true }),
+    settings: () => ({ nodes, replicas, kubernetesVersion: own.kubernetesVersion, hasMetrics: true, isTimedLikeThreads: true }),
     directed: true,
     exhaustible: true,
     own: (onUnchecked) =>
@@ -107,7 +107,7 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
       const names = Object.keys(controllers)
       const counted = allInvariants.map(countEvaluations)
       await runChecked(sim, options, {
-        work: () => enter(async () => workload(userContextOf(sim))),
+        work: () => enter(async () => workload(userContextOf(sim))).then(options.reporter.returned),
         converged: () => awaitControllers(sim, names, options),
         faultsMs,
         workload: false,
@@ -171,7 +171,12 @@ function check(scenario: unknown, where: string): OwnScenario {
   if (!isRecord(scenario)) return refuse('it must be an object with a function `run`')
   parse(scenarioSchema, scenario, (problem) => refuse(describeProblem(problem)))
   if (typeof scenario['run'] !== 'function') refuse('it must have a function `run(sim)` that runs the workload')
-  for (const [name, controller] of Object.entries((scenario['controllers'] ?? {}) as Record<string, Partial<OwnController> | null>)) {
+  checkControllers(scenario['controllers'], refuse)
+  return scenario as unknown as OwnScenario
+}
+
+export function checkControllers(controllers: unknown, refuse: (why: string) => never): void {
+  for (const [name, controller] of Object.entries((controllers ?? {}) as Record<string, Partial<OwnController> | null>)) {
     const at = `controllers["${name}"]`
     if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name) || name === 'cluster')
       refuse(`${at}: the name must consist of a-z, 0-9 and inner hyphens, and cannot be "cluster"`)
@@ -184,5 +189,4 @@ function check(scenario: unknown, where: string): OwnScenario {
         `${at} must set \`watches\`, and any \`owns\` or \`reads\`, to resource types such as resourceType('v1', 'configmaps', 'ConfigMap')`,
       )
   }
-  return scenario as unknown as OwnScenario
 }

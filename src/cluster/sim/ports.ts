@@ -1,6 +1,7 @@
 /** The types of the simulated ports. They are apart from behaviours.ts, so that the package's declarations do not reach every component. */
 import type { Clock } from '../../base/clock.js'
 import type { StartSpec } from '../../kernel/host.js'
+import type { OffsetClock } from '../../kernel/offset-clock.js'
 import type { SimulatedMachine } from '../../kubernetes/node/runtime/simulated.js'
 import type { CauseHistory } from '../../kubernetes/why/history.js'
 import type { StorePorts } from '../../store/actor.js'
@@ -27,6 +28,8 @@ export interface SimulatedPorts {
   readonly services: ReadonlyMap<string, StoreService>
   /** Ends a stopped node's containers. */
   endContainers(node: string): void
+  /** The containers' clock, which follows the kubelets' when the cluster's clock is advanced. */
+  readonly machineClock: OffsetClock
   /** Exposes the Raft state of the store replicas. */
   readonly raft: RaftInspector & StoreInspector
   /** The API servers' history of causes. Unlike on threads, it survives their restarts. */
@@ -41,4 +44,6 @@ export interface PortOptions extends Pick<TreeOptions, 'isLean' | 'takesShortcut
   readonly surroundings?: Surroundings
   /** Whether the ports take the rare paths that the scenario switches on (rare-paths/). */
   readonly hasRarePaths?: boolean
+  /** Whether restarts and containers take as long as on threads. */
+  readonly isTimedLikeThreads?: boolean
 }

@@ -58,6 +58,8 @@ export interface ScenarioOutcome {
   /** See ScenarioReporter.historyChecked. Absent if no history was checked. */
   readonly judged?: number | undefined
   readonly numbered: readonly Numbered[]
+  /** See ScenarioReporter.returned. */
+  readonly value?: unknown
   readonly assessment: RunAssessment
 }
 
@@ -76,6 +78,8 @@ export async function runScenario(request: ScenarioRun, { scenario: _, drive, ..
     ...(replicas === undefined ? {} : { replicas }),
     ...scenario.settings?.(seed),
     ...settings,
+    // A directed fault relies on its target being back while the fault lasts.
+    ...((options?.isReference || options?.reference) && { isTimedLikeThreads: false }),
     own: scenario.own?.(reporter.unchecked),
     monitor: scenario.monitor,
     expectedCrashes: scenario.expectedCrashes,
@@ -97,8 +101,8 @@ export async function runScenario(request: ScenarioRun, { scenario: _, drive, ..
     })
   })
   const assessment = { ...assess(result, result.events), ...(goals.length > 0 && { goals }) }
-  const { plan, chaos, judged, numbered } = reported
-  return { result: { ...result, outcome: assessment.outcome }, plan, chaos, judged, numbered, assessment, refused }
+  const { plan, chaos, judged, numbered, value } = reported
+  return { result: { ...result, outcome: assessment.outcome }, plan, chaos, judged, numbered, value, assessment, refused }
 }
 
 /** What a scenario has reported so far. */
@@ -106,6 +110,7 @@ interface Reported {
   plan?: Plan
   chaos?: ChaosResult
   judged?: number
+  value?: unknown
   readonly obligations: Obligation[]
   readonly goals: Obligation[]
   readonly numbered: Numbered[]
@@ -124,6 +129,9 @@ function reporterInto(reported: Reported, listener: ScenarioRun['listener'] = {}
     },
     historyChecked(operations) {
       reported.judged = operations
+    },
+    returned(value) {
+      reported.value = value
     },
     measured: (obligation) => void obligations.push(obligation),
     goal: (goal) => void goals.push(goal),

@@ -42,12 +42,16 @@ export interface RunSpec {
   readonly skip?: readonly number[] | undefined
   /** Whether to record coverage. */
   readonly coverage?: boolean | undefined
+  /** Whether the result has the `value`. */
+  readonly keepsValue?: boolean
 }
 
 /** The result of one simulated run. */
 export interface RunResult extends SimulationResult, RunAssessment {
   /** The scenario's name. */
   readonly scenario: string
+  /** What the scenario's `run` or `test` returned. Absent if that is undefined. */
+  readonly value?: unknown
   /** The strategy used. For 'portfolio' and 'swarm', the one they selected. */
   readonly strategy: string
   /** Describes the swarm configuration or the directed fault. */
@@ -137,6 +141,7 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
     ...result,
     scenario: scenario.name,
     strategy,
+    ...(spec.keepsValue && outcome.value !== undefined && { value: outcome.value }),
     ...(about === undefined ? {} : { about }),
     ...(chaos?.steps.some(({ hits }) => hits === 0) && { hasIdleFault: true }),
     ...assessment,

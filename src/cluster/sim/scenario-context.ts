@@ -5,6 +5,7 @@ import { type Clock, sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Logger } from '../../base/log.js'
 import type { Random } from '../../base/random.js'
+import type { Components } from '../../faults/components.js'
 import { explainWithComponents } from '../../faults/explain.js'
 import type { FaultTarget } from '../../faults/fault-target.js'
 import { describeViolation, type Violation } from '../../faults/verdicts/invariants/violation.js'
@@ -33,6 +34,7 @@ import { createSimFaultTarget, type SimFaultTargetOptions } from './fault-target
 import type { SimHost } from './host.js'
 import type { SimulatedPorts } from './ports.js'
 import type { RaftInspector, StoreInspector } from './raft-probe.js'
+import type { Timeline } from './timeline.js'
 
 /** The handle through which a scenario controls the simulated cluster. */
 export interface OwnScenarioContext {
@@ -74,7 +76,7 @@ export interface ScenarioContext extends OwnScenarioContext {
   /** The root of the cluster's supervision tree. */
   readonly supervisor: Supervisor
   /** The target for chaos plans and individual faults. */
-  readonly faultTarget: FaultTarget
+  readonly faultTarget: FaultTarget & { readonly components: Components }
   /** Diagnostics about the actors, such as pending calls and deadlocks. */
   readonly insight: HostDiagnostics
   /** Starts an extra actor that runs until the simulation ends. */
@@ -98,8 +100,15 @@ export interface ScenarioContext extends OwnScenarioContext {
   readonly store: StoreInspector & Pick<SimulatedPorts, 'disk' | 'services'>
   /** The history behind `why`. Reading it sends no message, so it does not change the run. */
   readonly causes: CauseHistory
+  /** @internal What the `cluster` handle is built on. */
+  readonly world: World
   /** Has an effect only with the setting `hasRarePaths`. */
   readonly rarePaths: Pick<SimulatedPorts['rarePaths'], 'switchOn'>
+}
+
+interface World extends Pick<SimulatedPorts, 'endContainers' | 'machineClock'> {
+  readonly host: SimHost
+  readonly timeline: Timeline
 }
 
 /** The timeout of `until`, in virtual time. It is far longer than any recovery. */
@@ -114,6 +123,7 @@ const hindsightColumn = 'judge'
 interface ScenarioContextOptions {
   readonly warn: ScenarioContext['warn']
   readonly ports: SimulatedPorts
+  readonly timeline: Timeline
   readonly replicas: readonly string[]
   readonly traced: boolean
   readonly mark: (kind: 'fault' | 'violation', name: string, detail: string, at?: number) => void
@@ -124,7 +134,7 @@ interface ScenarioContextOptions {
 export async function createScenarioContext(
   host: SimHost,
   supervisor: Supervisor,
-  { replicas, ports, traced, mark, warn, onSupervision }: ScenarioContextOptions,
+  { replicas, ports, timeline, traced, mark, warn, onSupervision }: ScenarioContextOptions,
 ): Promise<ScenarioContext> {
   let joined: Context | undefined
   await host.join<NoProtocol>(scenarioActorName, {
@@ -174,6 +184,7 @@ export async function createScenarioContext(
     causes: ports.causes,
     volumeFolders: ports.volumeFolders,
     rarePaths: ports.rarePaths,
+    world: { host, timeline, endContainers: ports.endContainers, machineClock: ports.machineClock },
     supervisor,
     until,
     settled: () => settled(context, supervisor),

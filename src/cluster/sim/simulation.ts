@@ -8,6 +8,7 @@ import { createRandom } from '../../base/random.js'
 import { troupeVersion } from '../../base/version.js'
 import type { Violation } from '../../faults/verdicts/invariants/violation.js'
 import type { StartSpec } from '../../kernel/host.js'
+import type { HostEvent } from '../../kernel/host-diagnostics.js'
 import type { HostObserver } from '../../kernel/recording.js'
 import { createSupervisor, type SupervisionEvent } from '../../kernel/supervision/supervisor.js'
 import { describe } from '../../kernel/trace/describe.js'
@@ -48,6 +49,8 @@ export interface SimulateOptions extends TreeOptions, PortOptions {
   /** See Platform.manyListeners. */
   readonly manyListeners?: ((signal: AbortSignal) => void) | undefined
   readonly onLog?: (record: LogRecord) => void
+  /** Receives the actors' logs and the events of the supervisors and the host. */
+  readonly journal?: { log(record: LogRecord): void; event(event: SupervisionEvent | HostEvent): void }
   /** Orders the events that are due at about the same time. Default: time order. */
   readonly schedule?: Schedule | undefined
   /** Records every message, lifecycle event and violation. */
@@ -138,6 +141,8 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     platform: takesShortcuts ? shortcutPlatform : passesMessages ? { tracing: { unrecordedSlots: 0 } } : undefined,
     clockOf: ports.clockOf,
     manyListeners: options.manyListeners,
+    isTimedLikeThreads: options.isTimedLikeThreads,
+    actorMonitor: options.journal && { onEvent: options.journal.event },
     bind(spec) {
       const binding = bindOwnActor(spec, options.own) ?? ports.bind(spec)
       return options.wrapBinding?.(spec, binding) ?? binding
@@ -155,6 +160,7 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
       const { programmingError, error } = record.fields ?? {}
       if (programmingError && options.failsOnLoggedBugs) fail(`${record.actor} logged a bug: ${error}\n  ${programmingError}`)
       onLog?.(record)
+      options.journal?.log(record)
     },
     // The teardown is not part of the trace.
     ...(trace ? { trace: { describe, stage: (event) => (over ? undefined : trace.stage(event)) } } : {}),
@@ -243,6 +249,7 @@ async function start(
     onEvent: (event) => {
       const { at, type, name, incarnation, reason } = event
       onLog?.({ at, level: 'info', actor: 'supervisor', message: `${name} ${type}`, fields: { incarnation, reason: reason?.message } })
+      options.journal?.event(event)
       const gaveUp = givingUpOf(event)
       if (gaveUp) warn(gaveUp)
       for (const listener of [...listeners]) listener(event)
@@ -253,6 +260,7 @@ async function start(
     await createScenarioContext(host, supervisor, {
       replicas: replicaNames(replicas),
       ports,
+      timeline,
       warn,
       onSupervision: (listener) => {
         listeners.add(listener)

@@ -44,6 +44,8 @@ export interface Timeline {
     done: () => boolean,
     bounds: { readonly virtualMs: number; readonly events?: number; readonly choice?: number | undefined },
   ): Promise<boolean>
+  /** Makes run() wait before its next event, until the returned function is called. Holds add up. */
+  hold(): () => void
   /** For the stepper. Without a schedule there are no decisions, and the earliest event is the only candidate. */
   upcoming(): Upcoming
   /** 16 hexadecimal digits. */
@@ -75,6 +77,8 @@ export function createTimeline({ seed, turn, schedule }: TimelineOptions): Timel
   let now = 0
   let sequence = 0
   let events = 0
+  let holds = 0
+  let resume: (() => void) | undefined
 
   const after = (delayMs: number, label: string, run: () => void, owner?: EventOwner): Timer => {
     const event: ScheduledEvent = {
@@ -124,6 +128,14 @@ export function createTimeline({ seed, turn, schedule }: TimelineOptions): Timel
       hash.add(now, label, bytes)
       timeline.onNote?.(now, label, bytes)
     },
+    hold() {
+      holds++
+      return () => {
+        if (--holds > 0 || !resume) return
+        turn(resume)
+        resume = undefined
+      }
+    },
     upcoming: () => ({ candidates: queue.candidates(), decision: queue.decisions() }),
     async run(done, { virtualMs, events: eventsMax = Number.POSITIVE_INFINITY, choice }) {
       const until = now + virtualMs
@@ -135,6 +147,10 @@ export function createTimeline({ seed, turn, schedule }: TimelineOptions): Timel
         const next = (): void => {
           try {
             timeline.onSettled?.()
+            if (holds > 0 && !done()) {
+              resume = next
+              return
+            }
             const outcome = runNext(done, until, stopAt)
             if (outcome === undefined) turn(next)
             else resolve(outcome)

@@ -6,7 +6,7 @@ import { actorOf } from '../../kubernetes/addons/framework/definition.js'
 import { metricsAddon } from '../../kubernetes/addons/metrics/definition.js'
 import type { ApiServerSettings } from '../../kubernetes/apiserver/protocol.js'
 import { type ComponentSettings, resolveOptions, withComponents } from '../config/options.js'
-import { replicaNames, topology } from '../threads/topology/topology.js'
+import { type ClusterEnvironment, replicaNames, topology } from '../threads/topology/topology.js'
 import { supervisor, worker } from '../threads/topology/workers.js'
 import { leanTree } from './lean.js'
 import { defaultNodes, type SimNode } from './nodes.js'
@@ -14,6 +14,8 @@ import { withSettings } from './settings.js'
 import { shortcutTree } from './shortcuts/tree.js'
 
 export interface TreeOptions {
+  /** Replaces the tree that the other options describe. */
+  readonly tree?: SupervisorSpec
   /** '1.34' to '1.37'. Default: '1.36'. */
   readonly kubernetesVersion?: string | undefined
   readonly nodes?: number | readonly SimNode[]
@@ -46,6 +48,7 @@ export interface TreeOptions {
 }
 
 export function treeOf(options: TreeOptions): SupervisorSpec {
+  if (options.tree) return options.tree
   const { nodes: wanted = 3, replicas = 3, apiServers = 1, kubernetesVersion, topology: part = 'cluster', isLean = false } = options
   // A store-only run tests elections, and the fast profile produces more of them.
   const raftProfile = part === 'store' ? 'fast' : 'default'
@@ -60,15 +63,7 @@ export function treeOf(options: TreeOptions): SupervisorSpec {
   const nodes = typeof wanted === 'number' ? defaultNodes(wanted) : wanted
   const named = { ...plain, nodes: plain.nodes.map((node, i) => ({ ...node, name: nodes[i]?.name ?? node.name })) }
   const settings = options.components ? withComponents(named, options.components) : named
-  const morePorts = Array.from({ length: apiServers - 1 }, (_, i) => 6444 + i)
-  const whole = topology(settings, {
-    directory: '/sim',
-    pki: noPki,
-    port: 6443,
-    morePorts,
-    runtimeSocket: '',
-    prefills: options.prefills ?? isLean,
-  })
+  const whole = topology(settings, simulatedEnvironment(apiServers, options.prefills ?? isLean))
   const kubelets = new Map(nodes.map(({ name, ...config }) => [`kubelet-${name}`, config]))
   const pruned = isLean ? leanTree(whole) : whole
   const apiServerOf = (name: string): object | undefined => {
@@ -87,6 +82,11 @@ export function treeOf(options: TreeOptions): SupervisorSpec {
     ...configured,
     children: configured.children.filter((child) => child.type === 'supervisor' && groups[part].includes(child.name)),
   }
+}
+
+export function simulatedEnvironment(apiServers: number, prefills: boolean): ClusterEnvironment {
+  const morePorts = Array.from({ length: apiServers - 1 }, (_, i) => 6444 + i)
+  return { directory: '/sim', pki: noPki, port: 6443, morePorts, runtimeSocket: '', prefills }
 }
 
 /** The add-on is dormant until its API is read. */

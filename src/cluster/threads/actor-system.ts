@@ -5,7 +5,7 @@ import { limits } from '../../base/limits.js'
 import { randomSeed } from '../../base/platform/random-seed.js'
 import { createSystemClock } from '../../base/platform/system-clock.js'
 import { createRandom } from '../../base/random.js'
-import { ActiveRuns } from '../../faults/active-runs.js'
+import { ActiveRuns, atOnce } from '../../faults/active-runs.js'
 import type { Components } from '../../faults/components.js'
 import { SecretValues } from '../../faults/verdicts/secrets.js'
 import type { Context } from '../../kernel/context.js'
@@ -25,13 +25,14 @@ import type { ClusterOptions, ClusterSettings } from '../config/options.js'
 import type { ActorPods } from './actor-pods/actor-pods.js'
 import { ControlEndpoint } from './control/endpoint.js'
 import type { Prepared } from './environment.js'
-import { type ClusterChaos, createClusterChaos, createThreadTarget } from './handle/chaos.js'
+import { type ClusterChaos, createClusterChaos } from './handle/chaos.js'
 import { openHealedFile } from './handle/drivers/healed-file.js'
 import { createPodAccess, type ServiceRoute } from './handle/drivers/pod-access.js'
 import { createHostCommands, httpStatus } from './handle/drivers/probes.js'
 import { Journal } from './handle/journal.js'
 import { KubeletLogs } from './handle/kubelet-logs.js'
 import { LiveNodes } from './handle/node-control.js'
+import { createThreadTarget } from './handle/thread-target.js'
 import { createTraceFeed, type TraceFeed } from './handle/trace-feed.js'
 import { entryOf } from './topology/entries.js'
 import { sparesOf, withPlacement } from './topology/placement.js'
@@ -153,13 +154,14 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   })
   let isClosed = false
   const chaosRuns = new ActiveRuns()
-  const chaos = createClusterChaos(
-    () => (isClosed ? undefined : faultTarget),
-    () => context,
-    createRandom(`${seed}/chaos`),
-    openHealedFile(environment.directory),
-    chaosRuns,
-  )
+  const chaos = createClusterChaos({
+    target: () => (isClosed ? undefined : faultTarget),
+    context,
+    random: createRandom(`${seed}/chaos`),
+    healed: openHealedFile(environment.directory),
+    runs: chaosRuns,
+    outside: atOnce,
+  })
   const close = async (): Promise<void> => {
     await control.close()
     await supervisor.stop()

@@ -7,7 +7,7 @@ import { messageOf } from '../../base/errors.js'
 import type { AdvancePolicy, ClockHost } from '../../kernel/clock-advance.js'
 import type { Context } from '../../kernel/context.js'
 import { controllerCatalog } from '../../kubernetes/controllers/catalog.js'
-import type { DataDir } from './drivers/data-dir.js'
+import type { StateDirectory } from './drivers/data-dir.js'
 import { createStoreReader } from './handle/store-reader.js'
 import { clockKey, offsetInState, offsetInStore, raiseOffset } from './store/clock-record.js'
 import { createStoreWriter, type StoreWriter } from './store/store-writer.js'
@@ -18,7 +18,8 @@ const policy: AdvancePolicy = ({ name, role }) => {
   if (role.startsWith('store-') || name === 'activator') return 'none'
   const own = controllerCatalog.find((one) => one.name === name)?.clockAdvance
   if (own) return own
-  return ['controller', 'scheduler', 'kubelet'].includes(role) ? 'timers' : 'wall'
+  const isUsersController = role === 'cluster' && name !== 'cluster'
+  return isUsersController || ['controller', 'scheduler', 'kubelet'].includes(role) ? 'timers' : 'wall'
 }
 
 /** How long an advance waits to record its offset in the store, which a fault may block. The write then continues in the background. */
@@ -28,7 +29,7 @@ const refusedRetryMs = 5_000
 export interface AdvancedTimeParts {
   readonly host: ClockHost
   readonly context: Context
-  readonly dataDir: DataDir
+  readonly dataDir: StateDirectory
   readonly replicas: readonly string[]
   /** Aborted when the cluster begins to stop. */
   readonly signal: AbortSignal

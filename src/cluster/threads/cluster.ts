@@ -5,25 +5,23 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import { requireThreads } from '../../base/platform/environment.js'
 import { requireRealTimers } from '../../kernel/thread/real-time.js'
-import { controllerNames } from '../../kubernetes/controllers/catalog.js'
-import { readArgumentFile } from '../config/drivers/argument-files.js'
 import { checkOptions } from '../config/drivers/check-options.js'
 import { requestedVersion } from '../config/kubernetes-version.js'
-import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents } from '../config/options.js'
+import { type ClusterOptions, type ClusterSettings, resolveOptions } from '../config/options.js'
 import { parseRuntimes } from '../config/runtime-preference.js'
 import { peekHasStore, peekState } from './drivers/data-dir.js'
 import { chooseRuntime, type RuntimeChoice, RuntimeStartError, type StartFailure } from './drivers/runtime.js'
 import { clusterFederation, withHubOptions } from './federation.js'
-import { describeActors, killActor } from './handle/actor-info.js'
 import { withCheckedCalls } from './handle/drivers/check-calls.js'
 import { readManifests } from './handle/drivers/manifests.js'
 import type { ClusterMask } from './handle/masked-calls.js'
+import { actorMembers } from './handle/members.js'
 import type { TestApi } from './handle/types.js'
 import { Lifecycle, type Started } from './lifecycle.js'
-import { statusOf } from './status/types.js'
 import { markStoreStarted } from './store/store-identity.js'
 import { chooseVersion, storedVersion } from './store/stored-version.js'
 import type { Cluster, Progress } from './types.js'
+import { withArguments } from './with-arguments.js'
 
 /** A registered symbol also works through useCluster()'s proxy and from Jest's sandbox. */
 const internalsKey = Symbol.for('troupe.internals')
@@ -100,13 +98,14 @@ async function startCluster(
     signal?.throwIfAborted()
     onAbort(signal, () => void lifecycle.stop(), lifecycle.stopping)
     // The test API's code loads while the threads start.
-    const [started, { createTestApi }, { ClusterMask }] = await Promise.all([
+    const [started, { createTestApi }, { createMachineApi }, { ClusterMask }] = await Promise.all([
       lifecycle.start(hunt),
       import('./handle/test-api.js'),
+      import('./handle/machine-api.js'),
       import('./handle/masked-calls.js'),
     ])
     mask = new ClusterMask(started)
-    const testApi = await createTestApi(started, manifests, mask)
+    const testApi = await createTestApi(started, manifests, mask, (parts) => createMachineApi(started, parts))
     const cluster = mask.protect(withCheckedCalls(clusterOf(lifecycle, started, testApi, hunt !== undefined)))
     await lifecycle.mergeKubeconfig(started)
     await markStoreStarted(started.dataDir)
@@ -130,57 +129,34 @@ function versionOf(options: ClusterOptions): KubernetesVersion {
   return chooseVersion(requestedVersion(options), dataDir ? storedVersion(peekState(dataDir), peekHasStore(dataDir)) : undefined, dataDir)
 }
 
-/** Applies upstream's component flags. The flag tables are loaded only when a flag is given. */
-async function withArguments(settings: ClusterSettings, options: ClusterOptions): Promise<ClusterSettings> {
-  if (!saysComponents(options)) return settings
-  const { componentSettings } = await import('../config/settings.js')
-  const { withNodeKubelets } = await import('../config/node-kubelets.js')
-  const simulated = settings.runtime !== 'process' || settings.advertiseAddress !== undefined
-  const around = { read: readArgumentFile, simulated, controllers: controllerNames, kubernetesVersion: settings.kubernetesVersion }
-  return withComponents(settings, withNodeKubelets(componentSettings(options, around), options, settings))
-}
-
 function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pick<Cluster, 'chaos'>, isOfHunt: boolean): Cluster {
-  const { supervisor, dataDir, etcd } = started
+  const { dataDir, etcd } = started
   const { published = [] } = started.environment
-  return {
-    ...testApi,
+  const members = actorMembers(lifecycle, started, {
+    async findProblems() {
+      const [{ clusterProblems }, { machineProblems }] = await Promise.all([import('./status/cluster.js'), import('./status/machine.js')])
+      return (await Promise.all([machineProblems(started), clusterProblems(started)])).flat()
+    },
+    onKill: (name) => started.traces.mark('fault', name, 'killed by request'),
+  })
+  return Object.assign(members, testApi, {
     async reset(checkpoint, options) {
       await testApi.reset(checkpoint, options)
       await started.standIns?.reset()
       // A hunt would only skip a point after a failed reset. Its run reports the failure instead.
       if (!isOfHunt) started.standIns?.check()
     },
-    name: started.settings.name,
     server: started.server,
     servers: started.servers,
     kubeconfig: started.kubeconfig,
     kubeconfigPath: started.options.kubeconfig ?? dataDir.kubeconfigPath,
     dataDir: dataDir.path,
-    runtime: started.runtime,
-    kubernetesVersion: started.settings.kubernetesVersion,
     ...(etcd ? { etcd } : {}),
     ...(published.length > 0 && { publishedPorts: published }),
-    get state() {
-      return lifecycle.state === 'running' && supervisor.tree().state === 'degraded' ? 'degraded' : lifecycle.state
-    },
-    status: () => statusOf(lifecycle, async () => (await import('./status/cluster.js')).clusterProblems(started)),
-    actors: () => describeActors(supervisor),
-    crashes: () => started.journal.crashes.list(),
-    kill: (name) => killActor(supervisor, name, () => started.traces.mark('fault', name, 'killed by request')),
-    async restart(name) {
-      if (lifecycle.state === 'stopped') throw new CodedError('NotRunning', `Cannot restart "${name}": the cluster is stopped`)
-      await supervisor.restart(name)
-    },
-    store: started.store,
     federation: clusterFederation(started.kubeconfig),
-    events: lifecycle.events,
-    journal: (query) => started.journal.read(query),
     trace(options) {
       if (lifecycle.state === 'stopped') throw new CodedError('NotRunning', 'Cannot record the cluster: it is stopped')
       return started.traces.open(options)
     },
-    stop: (options) => lifecycle.stop(options?.graceMs),
-    [Symbol.asyncDispose]: () => lifecycle.stop(),
-  }
+  } satisfies Partial<Cluster>)
 }

@@ -4,21 +4,23 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
 import { heapLimitWarning } from '../../base/node-flags.js'
 import { createSystemClock } from '../../base/platform/system-clock.js'
+import { atOnce } from '../../faults/active-runs.js'
 import type { SupervisionEvent } from '../../kernel/supervision/supervisor.js'
 import { SpareThreads } from '../../kernel/thread/spare-threads.js'
 import { createClient } from '../../kubernetes/client/client.js'
 import type { RuntimeServer } from '../../kubernetes/node/runtime/drivers/keep-server.js'
 import type { ClusterOptions, ClusterSettings } from '../config/options.js'
-import type { ClusterRuntime } from '../config/runtime-preference.js'
 import { type ActorSystem, createActorSystem } from './actor-system.js'
 import { AdvancedTime } from './advanced-time.js'
 import { type DataDir, openDataDir } from './drivers/data-dir.js'
 import type { LoopbackShare } from './drivers/loopback.js'
 import { planAddresses } from './drivers/network.js'
 import { describeRuntime, type RuntimeChoice, RuntimeStartError, startRuntime } from './drivers/runtime.js'
+import { endSimulatedContainers } from './drivers/simulated-containers.js'
 import { type Prepared, prepare } from './environment.js'
 import { createEventStream } from './handle/event-stream.js'
-import { type ClusterStore, createClusterStore } from './handle/store.js'
+import type { ClusterParts } from './handle/parts.js'
+import { createClusterStore } from './handle/store.js'
 import type { UserKubeconfig } from './pki/drivers/kubeconfig-file.js'
 import { leave, untilReady } from './readiness.js'
 import { shutDownNodes } from './shutdown.js'
@@ -35,19 +37,8 @@ import { podNetworkConfig } from './topology/pod-network.js'
 import { replicaNames } from './topology/topology.js'
 import type { ClusterEvent, Progress } from './types.js'
 
-/** The parts of a cluster that has started. */
-export interface Started extends Prepared, ActorSystem {
-  readonly settings: ClusterSettings
-  readonly options: ClusterOptions
-  readonly dataDir: DataDir
-  readonly runtime: ClusterRuntime
-  readonly store: ClusterStore
-  readonly time: AdvancedTime
-  readonly standIns: RunningStandIns | undefined
-  readonly startTimeoutMs: number
-  /** Aborted when the cluster begins to stop. */
-  readonly signal: AbortSignal
-}
+/** The parts of a cluster that has started on threads. */
+export type Started = ClusterParts & Prepared & ActorSystem & { readonly dataDir: DataDir; readonly standIns: RunningStandIns | undefined }
 
 /** The start fails when the API server has crashed this many times. */
 const apiServerCrashesMax = 3
@@ -126,6 +117,7 @@ export class Lifecycle {
     const { kubernetesVersion } = this.#settings
     // Another process may have moved the directory up before the lock was taken.
     if (options.dataDir) chooseVersion(kubernetesVersion, storedVersion(await dataDir.readState(), await dataDir.hasStore()), dataDir.path)
+    if (options.dataDir) await endSimulatedContainers(dataDir.path)
     this.#progress({ step: 'directory', done: 1, of: 1 })
     const warn = (message: string): void => this.#warn(message)
     for (const message of this.#settings.components?.warnings ?? []) warn(message)
@@ -193,6 +185,10 @@ export class Lifecycle {
       dataDir,
       store,
       time,
+      clock: this.#clock,
+      outside: atOnce,
+      newUid: () => crypto.randomUUID(),
+      endContainers: (node) => endSimulatedContainers(dataDir.path, node),
       standIns: this.#standIns,
       startTimeoutMs: this.#startTimeoutMs(),
       signal,

@@ -1,8 +1,9 @@
 /** Parses one fault against the catalog, and fills in its defaults. */
 
+import { isRecord } from '../../base/records.js'
 import { type Fault, type FaultType, faultCatalog, faultTypes, isFaultType } from '../catalog.js'
 import { parseSample } from '../pods/selector.js'
-import { errorCodes, type RequestSelector } from '../types/api.js'
+import type { RequestSelector } from '../types/api.js'
 import { checkCombination } from '../types/pods.js'
 import { show } from '../verdicts/report/parts.js'
 import { canonicalActor, type Parameter, type Pick } from '../vocabulary.js'
@@ -13,6 +14,14 @@ import { PlanReader, refusePlan } from './plan-reader.js'
 export function parseWrittenFault(value: unknown): Fault {
   checkWrittenFault(value)
   return parseFault(value)
+}
+
+/** The argument of chaos.inject(). Its field `optional` is for the test's fixture. */
+export function parseInjectedFault(value: unknown): Fault {
+  if (!isRecord(value)) return parseWrittenFault(value)
+  const { optional = false, ...fault } = value
+  if (typeof optional !== 'boolean') refusePlan('fault.optional', `is ${show(optional)}, but must be true or false`)
+  return parseWrittenFault(fault)
 }
 
 /** A fault of a plan, or of one injection. Throws code 'InvalidPlan'. */
@@ -60,10 +69,8 @@ function parseParameter(reader: PlanReader, name: string, parameter: Parameter):
     case 'number':
     case 'probability':
       return reader.number(name, parameter)
-    case 'choice': {
-      const found = reader.choice(name, parameter.choices ?? [])
-      return name === 'code' ? errorCodes.find((code) => String(code) === found) : found
-    }
+    case 'choice':
+      return reader.choice(name, parameter.choices ?? [])
     case 'choices':
       return reader.choices(name, parameter.choices ?? [])
     case 'text':
@@ -87,9 +94,22 @@ export function parseRequests(reader: PlanReader): RequestSelector {
     if (reader.has(field)) selector[field] = reader.texts(field)
     else reader.take(field)
   }
+  const account = selector['user']?.find((user) => /^[^:@]+\/[^:@]+$/.test(user))
+  if (account) refusePlan(reader.at('user'), `is ${show(account)}, which names a ServiceAccount. Write serviceAccount: ${show(account)}`)
+  if (reader.has('serviceAccount')) selector['user'] = usersOfAccounts(reader)
+  else reader.take('serviceAccount')
   if (selector['actor']) selector['actor'] = selector['actor'].map(canonicalActor)
   if (reader.has('verb')) selector['verb'] = reader.choices('verb', verbs)
   else reader.take('verb')
   reader.end()
   return selector
+}
+
+function usersOfAccounts(reader: PlanReader): string[] {
+  const path = reader.at('serviceAccount')
+  if (reader.has('user')) refusePlan(path, 'cannot be combined with user')
+  return reader.texts('serviceAccount').map((account) => {
+    const [, namespace = 'default', name] = /^(?:([^/:]+)\/)?([^/:]+)$/.exec(account) ?? []
+    return name ? `system:serviceaccount:${namespace}:${name}` : refusePlan(path, `is ${show(account)}, but must be NAMESPACE/NAME or NAME`)
+  })
 }

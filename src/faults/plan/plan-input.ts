@@ -36,15 +36,23 @@ type Defaulted =
   | 'bits'
 type Timed = `${string}Ms` | 'latency' | 'jitter' | 'delay' | 'timeOffset' | 'timeout' | 'hold'
 
-type Value<Key, T> = T extends number
-  ? Key extends Timed
-    ? Duration | number
-    : T
-  : T extends readonly string[]
-    ? OneOrMore<T[number]>
-    : T extends readonly unknown[]
-      ? T
-      : Written<T>
+/** Selects requests. Each field that is set must match. */
+type RequestsInput = Written<RequestSelector> & {
+  /** In place of `user`: a ServiceAccount as `NAMESPACE/NAME`, or `NAME` in the namespace default, as for kubeconfigFor(). */
+  readonly serviceAccount?: OneOrMore<string>
+}
+
+type Value<Key, T> = Key extends 'requests'
+  ? RequestsInput
+  : T extends number
+    ? Key extends Timed
+      ? Duration | number
+      : T
+    : T extends readonly string[]
+      ? OneOrMore<T[number]>
+      : T extends readonly unknown[]
+        ? T
+        : Written<T>
 /** `T` as a plan spells it: fields with defaults are optional, durations can be text, and one string can stand for a list. */
 type Written<T> = T extends object
   ? { readonly [Key in keyof T as Exclude<Key, Defaulted>]: Value<Key, T[Key]> } & {
@@ -75,7 +83,7 @@ export interface StepInput {
   /** Starts the step at the `count`-th matching request or actor event, instead of at a time. */
   readonly when?:
     | {
-        readonly requests: Written<RequestSelector>
+        readonly requests: RequestsInput
         readonly count?: number
         readonly moment?: 'before' | 'after'
         readonly hold?: Duration
@@ -171,6 +179,3 @@ export interface PlanInput {
   /** Your programs that use the application meanwhile, and whose histories are checked. */
   readonly clients?: readonly ClientInput[]
 }
-
-/** Accepts any value, such as parsed YAML, which is checked at run time. Unlike `unknown`, it keeps an editor's completions in a union. */
-export type Unchecked = NonNullable<unknown> | null | undefined

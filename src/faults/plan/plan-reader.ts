@@ -110,8 +110,8 @@ export class PlanReader {
     return this.#typed(name, bounded(`a number${range(bounds)}`, bounds, Number.isFinite), fallback)
   }
 
-  integer(name: string, bounds: Bounds = {}, fallback?: number): number {
-    return this.#typed(name, bounded(`an integer${range(bounds)}`, bounds, Number.isSafeInteger), fallback)
+  integer(name: string, bounds: Bounds = {}, fallback?: number, convert?: (value: unknown) => unknown): number {
+    return this.#typed(name, bounded(`an integer${range(bounds)}`, bounds, Number.isSafeInteger), fallback, convert)
   }
 
   /** Reads a number of milliseconds or text such as `1.5s`, and returns milliseconds. */

@@ -37,7 +37,7 @@ export type ApiFault = OnRequests &
 const target = {
   requests: {
     type: 'requests',
-    about: 'Request selector: actor, user, userAgent, verb, resource, subresource, namespace, name',
+    about: 'Request selector: actor, user, serviceAccount, userAgent, verb, resource, subresource, namespace, name',
     required: true,
   },
   probability: { ...probabilityParameter, about: 'Probability that a matching request is affected' },
@@ -62,12 +62,13 @@ const kind = (about: string, hit: string, parameters: FaultKind['parameters'] = 
   parameters: { ...target, ...parameters },
 })
 
-/** The status codes that a request can get although it is right. 401 and 403 stand for an expired token and a missing permission. */
-export const errorCodes = [401, 403, 409, 410, 429, 500, 503, 504] as const
+const errorCodes = { min: 400, max: 599 }
+/** A plan may have the code as text, as in '503'. */
+const parseCode: NonNullable<Parameter['parse']> = (reader, name) => reader.integer(name, errorCodes, undefined, Number)
 
 export const apiFaults: Readonly<Record<ApiFault['type'], FaultKind>> = {
   'api-error': kind('Rejects requests without executing them.', 'request rejected', {
-    code: { type: 'choice', about: 'HTTP status code', choices: errorCodes.map(String), required: true },
+    code: { type: 'integer', about: 'HTTP status code', ...errorCodes, required: true, parse: parseCode },
     message: { type: 'text', about: 'Error message (default: the standard Kubernetes message)' },
     retryAfterSeconds: { type: 'integer', about: 'Retry-After value for 429, 503 and 504', min: 0, max: 3_600 },
   }),

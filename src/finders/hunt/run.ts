@@ -1,6 +1,7 @@
 /** One run: reset the cluster, start the operator, run the workload and record what fails. Faults act through it. */
 
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import type { FaultInput } from '../../faults/plan/plan-input.js'
 import type { RequestSelector } from '../../faults/types/api.js'
 import type { Diagnostics } from '../../faults/verdicts/diagnostics/types.js'
 import type { ApiFrame, ApiRequest } from '../../kubernetes/apiserver/protocol.js'
@@ -257,7 +258,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
 
   async inject(fault: object, requests: RequestSelector): Promise<() => Promise<number>> {
     const { chaos } = this.testbed.cluster
-    const { id } = await chaos.inject({ ...fault, requests: { actor: [operatorName], ...requests } })
+    const { id } = await chaos.inject({ ...fault, requests: { actor: [operatorName], ...requests } } as FaultInput)
     this.#faults.add(id)
     return async () => (this.#faults.delete(id) ? chaos.heal(id) : 0)
   }

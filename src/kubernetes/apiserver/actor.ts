@@ -151,6 +151,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       why: resources.why,
       setbacks: resources.setbacks,
       failures: resources.failures,
+      clients: resources.clients,
       lookup: resources.lookup,
       stored: resources.stored,
       usage: ports.usage,
@@ -199,6 +200,7 @@ function instance(
       writers: ({ keys }) => resources.writers(keys),
       causes: async (object) => (causes ? [await causes.settled(object)] : []),
       recentFailures: ({ kind }) => resources.failures.list(kind),
+      recentClients: () => resources.clients.list(),
       isAsBootstrapped: (resource) => resources.isAsBootstrapped(resource).catch(() => false),
       withdraw: () =>
         resources.withdraw().then(

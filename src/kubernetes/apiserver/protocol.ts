@@ -70,6 +70,23 @@ export interface FailureGroup {
   readonly at: number
 }
 
+export interface ClientRequest {
+  /** The verb and the object. */
+  readonly text: string
+  /** The response's status code, or 0 if there was none. */
+  readonly code: number
+  readonly at: number
+}
+
+/** A client that is no part of Troupe. */
+export interface ClientActivity {
+  readonly name: string
+  /** `scope` is text that follows the resource, such as ' in default'. */
+  readonly watches: readonly { readonly resource: string; readonly scope: string }[]
+  /** The last few since the last reset, the oldest first. */
+  readonly requests: readonly ClientRequest[]
+}
+
 export interface ApiServerProtocol extends Protocol {
   calls: {
     /**
@@ -89,6 +106,7 @@ export interface ApiServerProtocol extends Protocol {
     causes: { params: ObjectName; result: readonly ObjectHistory[] }
     /** This incarnation's failures since the last reset. */
     recentFailures: { params: { readonly kind: FailureKind }; result: readonly FailureGroup[] }
+    recentClients: { params: Record<never, never>; result: readonly ClientActivity[] }
   }
   casts: {
     /** Announces a shutdown: /readyz fails from now on, and all other requests are still served. */

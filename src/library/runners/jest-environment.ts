@@ -1,7 +1,7 @@
 /** `troupe/jest-environment`. Jest loads it once per worker, outside the sandbox, and creates an instance for each test file. */
 import '../../base/platform/guard-load.js'
 import { TestEnvironment } from 'jest-environment-node'
-import { failureReport } from './suite.js'
+import { failureReport } from '../../cluster/threads/handle/failure-report.js'
 import { WorkerClusters, workerClustersKey } from './worker-clusters.js'
 
 const clusters = new WorkerClusters(true)

@@ -4,8 +4,9 @@ import { AsyncResource } from 'node:async_hooks'
 import { after, before, beforeEach, describe, type TestContext } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { CodedError } from '../../base/errors.js'
+import { failureReport } from '../../cluster/threads/handle/failure-report.js'
 import type { Cluster } from '../index.js'
-import { createSuite, failureReport, type Suite, type UseClusterOptions } from '../runners/suite.js'
+import { createSuite, type Suite, type UseClusterOptions } from '../runners/suite.js'
 import { WorkerClusters } from '../runners/worker-clusters.js'
 
 export type { UseClusterOptions }

@@ -1,11 +1,10 @@
 /** The hooks behind one useCluster() call. */
 
 import { describeCrashes } from '../../base/crash-report.js'
-import { CodedError, messageOf } from '../../base/errors.js'
-import { withoutWorkflowCommands } from '../../base/platform/workflow-commands.js'
+import { CodedError } from '../../base/errors.js'
+import { FaultHits } from '../../cluster/threads/handle/fault-hits.js'
 import type { Checkpoint, Cluster, ClusterOptions } from '../index.js'
 import type { Lease } from './lease.js'
-import { withoutRepeats } from './repeats.js'
 import type { WorkerClusters } from './worker-clusters.js'
 
 export interface UseClusterOptions extends ClusterOptions {
@@ -54,7 +53,15 @@ export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, 
     if (failOnCrash) throw error
     process.emitWarning(error.message, { code: error.code })
   }
+  /** Those of the current test, and those that outlast a test: of the hooks around all tests, or of any test without a reset. */
+  const faults = { test: new FaultHits(), suite: new FaultHits() }
+  let isInTest = false
+  const withTrackedFaults = (chaos: Cluster['chaos']): Cluster['chaos'] => {
+    const inject: typeof chaos.inject = (fault) => (isInTest ? faults.test : faults.suite).track(chaos.inject)(fault)
+    return new Proxy(chaos, { get: (_, member) => (member === 'inject' ? inject : Reflect.get(chaos, member)) })
+  }
   const get = (_: Cluster, member: string | symbol): unknown => {
+    if (lease && member === 'chaos') return withTrackedFaults(lease.handle.chaos)
     if (lease || typeof member === 'symbol' || member === 'then') return lease?.handle[member as keyof Cluster]
     throw new CodedError(
       'NotRunning',
@@ -70,29 +77,23 @@ export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, 
     },
     // Taken for each test, so that what any beforeAll hook has set up stays.
     async beforeEach() {
+      isInTest = reset
       if (!reset) return
       // What a failed reset has left must not become part of a checkpoint. No test runs until that reset has succeeded.
       await undo()
       beforeTest = { checkpoint: lease?.isPristine ? undefined : await cluster?.checkpoint() }
     },
     async afterEach() {
+      isInTest = false
       try {
-        await undo()
+        await faults.test.check().finally(undo)
       } finally {
         reportCrashes()
       }
     },
     async afterAll() {
-      if (lease) await clusters.release(lease, keep)
+      await faults.suite.check().finally(() => lease && clusters.release(lease, keep))
       reportCrashes()
     },
   }
-}
-
-/** The cluster's diagnostics, without what the test's own errors say already, as that of a `waitFor()` does. */
-export async function failureReport(cluster: Cluster, errors: readonly unknown[] = []): Promise<string> {
-  // An error may come from a sandbox or be a plain copy, and node:test wraps it in another.
-  const messages = errors.flatMap((error) => [Object(error).message, Object(error).cause?.message])
-  const report = withoutRepeats(await cluster.diagnostics().catch(messageOf), messages.filter((one) => typeof one === 'string').join('\n'))
-  return `Cluster "${cluster.name}" when the test failed:\n${withoutWorkflowCommands(report)}`
 }

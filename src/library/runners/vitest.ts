@@ -2,8 +2,9 @@
 import '../../base/platform/guard-load.js'
 import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest'
 import { CodedError } from '../../base/errors.js'
+import { failureReport } from '../../cluster/threads/handle/failure-report.js'
 import type { Cluster } from '../index.js'
-import { createSuite, failureReport, type UseClusterOptions } from './suite.js'
+import { createSuite, type UseClusterOptions } from './suite.js'
 import { WorkerClusters } from './worker-clusters.js'
 
 export type { UseClusterOptions }

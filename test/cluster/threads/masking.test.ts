@@ -6,10 +6,10 @@ import { json } from 'node:stream/consumers'
 import { inspect } from 'node:util'
 import t from 'tap'
 import { internals } from '../../../src/cluster/threads/cluster.js'
+import { failureReport } from '../../../src/cluster/threads/handle/failure-report.js'
 import { reportHtml } from '../../../src/faults/report/html.js'
 import { reportJunit } from '../../../src/faults/report/junit.js'
 import { connectCluster, createCluster } from '../../../src/library/index.js'
-import { failureReport } from '../../../src/library/runners/suite.js'
 import { startCluster, until } from '../../support/cluster.js'
 
 t.setTimeout(300_000)
@@ -106,7 +106,8 @@ const notReports = `
   apply delete waitFor settled checkpoint reset kubeconfigFor kill restart stop logs.search webhooks.install
   client.get client.list client.watch client.create client.update client.patch client.delete client.logs client.exec client.portForward
   client.apiResources client.apiVersions client.version client.raw pods.crash pods.setReady pods.writeLog pods.finish clock.now clock.advance
-  nodes.list nodes.add nodes.stop nodes.start nodes.remove cloud.instances cloud.deleteInstance tokens.create tokens.list tokens.delete
+  clock.sleep nodes.list nodes.add nodes.stop nodes.start nodes.remove cloud.instances cloud.deleteInstance
+  tokens.create tokens.list tokens.delete
   chaos.randomPlan chaos.searchPlans chaos.inject chaos.heal chaos.healAll chaos.active chaos.install
   store.status store.members store.changeMember store.moveLeader store.snapshot store.defragment
   federation.join federation.unjoin federation.members`.match(/\S+/g)

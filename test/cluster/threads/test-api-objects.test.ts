@@ -1,11 +1,10 @@
-/** cluster.pods, discovery, raw requests and client-node's models, on one simulated cluster. */
+/** cluster.pods, discovery, raw requests and client-node's models, on threads and in the simulator. */
 import { CoreV1Api, KubeConfig } from '@kubernetes/client-node'
 import t from 'tap'
-import { startCluster, until } from '../../support/cluster.js'
+import { inBothModes } from '../../support/both-modes.js'
 import { configMap, deployment, widgetCrd } from '../../support/manifests.js'
 
 t.setTimeout(300_000)
-t.beforeEach((t) => t.setTimeout(120_000))
 const container = (name, more = {}) => ({ name, image: 'app', command: ['sleep', 'infinity'], ...more })
 const pod = (name, spec = {}) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { containers: [container('main')], ...spec } })
 const job = (name, spec = {}) => ({
@@ -14,12 +13,16 @@ const job = (name, spec = {}) => ({
   metadata: { name },
   spec: { template: { spec: pod('', { restartPolicy: 'Never' }).spec }, ...spec },
 })
-const cluster = await startCluster(t, { nodes: 1, runtime: 'sim', replicas: 1 })
-const { client, pods } = cluster
+const { test, onThreads, cluster, client, pods } = await inBothModes(t, { nodes: 1, runtime: 'sim', replicas: 1 })
+const twoContainers = pod('crash', { containers: [container('main'), container('side')] })
+const init = pod('init', {
+  restartPolicy: 'Never',
+  initContainers: [container('sidecar', { restartPolicy: 'Always' }), container('first')],
+})
 const statusOf = async (name, i = 0) => (await client.get(`pod/${name}`)).status.containerStatuses[i]
 
-t.test('a crashed container restarts, and keeps its previous log', async (t) => {
-  await cluster.apply(pod('crash', { containers: [container('main'), container('side')] }))
+test('a crashed container restarts, and keeps its previous log', async (t) => {
+  await cluster.apply(twoContainers)
   await pods.writeLog('crash', 'one\ntwo\n', { container: 'side' })
   await pods.writeLog('crash', 'three', { container: 'side' })
   t.equal(await client.logs('crash', { container: 'side', tailLines: 2 }), 'two\nthree\n')
@@ -32,7 +35,7 @@ t.test('a crashed container restarts, and keeps its previous log', async (t) => 
   t.equal(await client.logs('crash', { container: 'side', previous: true }), 'side of crash started\none\ntwo\nthree\n')
 })
 
-t.test('a test sets the termination message', async (t) => {
+test('a test sets the termination message', async (t) => {
   const fallback = container('main', { terminationMessagePolicy: 'FallbackToLogsOnError' })
   await cluster.apply(['given', 'logged', 'result'].map((name) => pod(name, { restartPolicy: 'Never', containers: [fallback] })))
   const messageOf = async (name) => (await statusOf(name)).state.terminated.message
@@ -45,7 +48,7 @@ t.test('a test sets the termination message', async (t) => {
   t.equal(await messageOf('result'), '42')
 })
 
-t.test('readiness overrides a probe, until the container restarts', async (t) => {
+test('readiness overrides a probe, until the container restarts', async (t) => {
   await cluster.apply(
     pod('probed', { containers: [container('main', { readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 20 } })] }),
   )
@@ -63,8 +66,9 @@ t.test('readiness overrides a probe, until the container restarts', async (t) =>
   await cluster.waitFor('pod/probed', 'Ready')
 })
 
-t.test('controllers see an unready pod, and a reset undoes it', async (t) => {
-  await cluster.apply(deployment('web', 1))
+test('controllers see an unready pod, and a reset undoes it', async (t) => {
+  await cluster.apply([deployment('web', 1), twoContainers])
+  await pods.writeLog('crash', 'before')
   await cluster.waitFor('deployment/web', 'condition=Available')
   const before = await cluster.checkpoint()
   const [web] = await client.list('pods', { labelSelector: 'app=web' })
@@ -78,11 +82,7 @@ t.test('controllers see an unready pod, and a reset undoes it', async (t) => {
   t.equal((await client.get('pod/crash')).metadata.uid, untouched.metadata.uid, 'a pod that was changed before the checkpoint stays')
 })
 
-t.test('Jobs finish and fail', async (t) => {
-  const init = pod('init', {
-    restartPolicy: 'Never',
-    initContainers: [container('sidecar', { restartPolicy: 'Always' }), container('first')],
-  })
+test('Jobs finish and fail', async (t) => {
   await cluster.apply([job('twice', { completions: 2 }), job('doomed', { backoffLimit: 0 }), init])
   await Promise.all([pods.finish('job/twice'), pods.finish('init')])
   t.equal((await client.get('job/twice')).status.succeeded, 2)
@@ -95,7 +95,9 @@ t.test('Jobs finish and fail', async (t) => {
   await t.rejects(pods.finish('job/doomed'), { code: 'BadRequest', message: /the Job has failed/ })
 })
 
-t.test('bad input names its cause', async (t) => {
+test('bad input names its cause', async (t) => {
+  await cluster.apply([deployment('web', 1), twoContainers, init])
+  await pods.finish('init')
   for (const [call, code, message] of [
     [() => pods.crash('none'), 'NotFound', /"none" not found/],
     [() => pods.crash('deployment/web'), 'InvalidOption', /Name one of its pods/],
@@ -123,12 +125,12 @@ t.test('bad input names its cause', async (t) => {
     await t.rejects(call(), { code, message }, String(call))
 })
 
-t.test('discovery is current', async (t) => {
+test('discovery is current', async (t) => {
   const find = async (wanted) => (await client.apiResources()).filter(({ name }) => name === wanted)
   t.same(await find('widgets'), [])
   await client.create(widgetCrd())
   await cluster.waitFor('crd/widgets.example.com', 'Established')
-  await until('widgets are discovered', async () => (await find('widgets')).length === 1)
+  while ((await find('widgets')).length === 0) await cluster.clock.sleep(50)
   const [deployments] = await find('deployments')
   t.has(deployments, { apiVersion: 'apps/v1', kind: 'Deployment', namespaced: true, shortNames: ['deploy'], categories: ['all'] })
   t.same(deployments.subresources.toSorted(), ['scale', 'status'])
@@ -138,7 +140,7 @@ t.test('discovery is current', async (t) => {
   t.match((await client.version()).gitVersion, /^v1\.\d+\./)
 })
 
-t.test('raw requests', async (t) => {
+test('raw requests', async (t) => {
   const path = '/api/v1/namespaces/default/configmaps'
   t.equal(await client.raw('/livez'), 'ok')
   await client.raw(path, { method: 'POST', body: configMap('raw', { a: '1' }) })
@@ -151,7 +153,7 @@ t.test('raw requests', async (t) => {
   await cluster.waitFor({ apiVersion: 'uninstalled.example.com/v1', kind: 'Service', metadata: { name: 'a' } }, 'delete')
 })
 
-t.test("client-node's models", async (t) => {
+onThreads("client-node's models", async (t) => {
   const config = new KubeConfig()
   config.loadFromString(cluster.kubeconfig)
   await cluster.apply(configMap('model', { a: '1' }, { labels: { model: 'yes' } }))
@@ -178,7 +180,9 @@ t.test("client-node's models", async (t) => {
   })
 })
 
-t.test('a pod on a stopped node cannot be changed', async (t) => {
+test('a pod on a stopped node cannot be changed', async (t) => {
+  await cluster.apply(twoContainers)
+  await cluster.waitFor('pod/crash', 'Ready')
   await cluster.nodes.stop('node-1')
   await t.rejects(pods.crash('crash'), { code: 'NotSimulated', message: /"node-1" is stopped/ })
 })

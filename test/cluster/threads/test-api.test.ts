@@ -1,22 +1,23 @@
-/** The library's test API, on one simulated cluster that is reset between tests. */
+/** The library's test API, on threads and in the simulator. */
 import { once } from 'node:events'
 import { createServer } from 'node:https'
 import { json } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
 import { AuthenticationV1Api, CoreV1Api, KubeConfig } from '@kubernetes/client-node'
 import t from 'tap'
-import { createCluster } from '../../../src/library/index.js'
+import { inBothModes } from '../../support/both-modes.js'
 import { watchTimers } from '../../support/long-timers.js'
 import { configMap, deployment, namesOf, podSpec, service, validatingWebhook, widget, widgetCrd } from '../../support/manifests.js'
 
 t.setTimeout(300_000)
-const cluster = await createCluster({ nodes: 1, runtime: 'sim', manifests: configMap('base', { a: '1' }) })
-const { client } = cluster
-t.teardown(() => cluster.stop())
-t.beforeEach((t) => {
-  t.setTimeout(120_000)
-  return cluster.reset()
-})
+const options = { nodes: 1, runtime: 'sim', manifests: configMap('base', { a: '1' }) }
+const { test, onThreads, cluster, client } = await inBothModes(t, options)
+
+function abortedSoon() {
+  const controller = new AbortController()
+  void cluster.clock.sleep(20).then(() => controller.abort())
+  return controller.signal
+}
 
 function apiAs(kubeconfig, Api) {
   const config = new KubeConfig()
@@ -24,7 +25,7 @@ function apiAs(kubeconfig, Api) {
   return config.makeApiClient(Api)
 }
 
-t.test('a reset with nothing to undo rewrites no object', async (t) => {
+test('a reset with nothing to undo rewrites no object', async (t) => {
   const read = () =>
     Promise.all(['clusterrole/admin', 'node/node-1', 'csinode/node-1', 'cm/kube-root-ca.crt'].map((ref) => client.get(ref)))
   const before = await read()
@@ -32,7 +33,7 @@ t.test('a reset with nothing to undo rewrites no object', async (t) => {
   t.same(await read(), before)
 })
 
-t.test('a reset does not wait for the grace period of a simulated pod', async (t) => {
+test('a reset does not wait for the grace period of a simulated pod', async (t) => {
   const containers = [{ name: 'main', image: 'pause', lifecycle: { preStop: { sleep: { seconds: 3600 } } } }]
   await cluster.apply({
     apiVersion: 'v1',
@@ -46,13 +47,13 @@ t.test('a reset does not wait for the grace period of a simulated pod', async (t
   t.same(await client.list('pods'), [])
 })
 
-t.test('reset heals injected faults', async (t) => {
-  const { id } = await cluster.chaos.inject({ type: 'pause', actors: 'scheduler' })
+test('reset heals injected faults', async (t) => {
+  const { id } = await cluster.chaos.inject({ type: 'pause', actors: 'scheduler', optional: true })
   await cluster.reset()
   await t.rejects(cluster.chaos.heal(id), { code: 'NoSuchFault' })
 })
 
-t.test("apply leaves out a custom resource's nulls only where the schema refuses them", async (t) => {
+test("apply leaves out a custom resource's nulls only where the schema refuses them", async (t) => {
   const [crd, text] = [widgetCrd(), { type: 'string' }]
   const item = { type: 'object', required: ['name'], properties: { name: text, note: text } }
   const properties = {
@@ -73,7 +74,7 @@ t.test("apply leaves out a custom resource's nulls only where the schema refuses
   await t.rejects(apply({ parts: [null] }), { code: 'Invalid' })
 })
 
-t.test('apply takes text, objects, files and folders, in any order', async (t) => {
+test('apply takes text, objects, files and folders, in any order', async (t) => {
   const dir = t.testdir({
     'a.json': JSON.stringify(widget('one', { namespace: 'shop' })),
     crds: { 'crd.yml': JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [widgetCrd()] }) },
@@ -92,7 +93,7 @@ t.test('apply takes text, objects, files and folders, in any order', async (t) =
   await t.resolves(cluster.delete(dir), 'deleting again succeeds')
 })
 
-t.test('bad input names its cause and writes nothing', async (t) => {
+test('bad input names its cause and writes nothing', async (t) => {
   for (const [call, code, message] of [
     [() => cluster.apply([configMap('early'), 'kind: Pod\n']), 'InvalidManifest', /document 1 .*apiVersion is missing/],
     [() => cluster.apply('a: [\n'), 'InvalidManifest', /yaml: /],
@@ -103,7 +104,7 @@ t.test('bad input names its cause and writes nothing', async (t) => {
     [() => client.get('cm/early'), 'NotFound', /"early" not found/],
     [() => client.get('web'), 'InvalidOption', /TYPE\/NAME/],
     [() => cluster.waitFor('pdo/a', 'deleted'), 'UnknownResource', /pdo/],
-    [() => cluster.waitFor('pod/a', 'Ready', { signal: AbortSignal.timeout(20) }), 'Aborted', /pod\/a/],
+    [() => cluster.waitFor('pod/a', 'Ready', { signal: abortedSoon() }), 'Aborted', /pod\/a/],
     [() => cluster.reset({ resourceVersion: '1' }), 'InvalidOption', /checkpoint/],
     [() => cluster.clock.advance('-1h'), 'InvalidOption', /negative/],
     [() => cluster.clock.advance('9999d'), 'InvalidOption', /1000 days/],
@@ -111,13 +112,11 @@ t.test('bad input names its cause and writes nothing', async (t) => {
     [() => cluster.nodes.add({ taints: ['a:Never'] }), 'Invalid', /Never/],
     [() => cluster.nodes.add({ capacity: { cpu: 'many' } }), 'BadRequest', /quantities/],
     [() => cluster.nodes.stop('node-2'), 'NoSuchNode', /are: node-1$/],
-    [() => cluster.kubeconfigFor({ user: 'a', group: 'b' }), 'InvalidOption', /groups/],
-    [() => cluster.webhooks.install(widgetCrd()), 'InvalidManifest', /no webhook/],
   ])
     await t.rejects(call(), { code, message }, String(call))
 })
 
-t.test('a timeout shows status, pods, events and finalizers', async (t) => {
+onThreads('a timeout shows status, pods, events and finalizers', async (t) => {
   const held = configMap('held', {}, { finalizers: ['example.com/hold'] })
   await cluster.apply([held, deployment('web', 1, podSpec({ nodeSelector: { disk: 'ssd' } }))])
   for await (const _ of client.watch('events', { fieldSelector: 'reason=FailedScheduling' })) break
@@ -144,7 +143,7 @@ t.test('a timeout shows status, pods, events and finalizers', async (t) => {
   t.match(await cluster.diagnostics(), /default\/web 0\/1 ready.*FailedScheduling/s)
 })
 
-t.test('reset passes finalizers and a dead webhook, and watchers see it', async (t) => {
+onThreads('reset passes finalizers and a dead webhook, and watchers see it', async (t) => {
   const fixed = service('web', { type: 'NodePort', clusterIP: '10.96.0.77', ports: [{ port: 80, nodePort: 30_080 }] })
   await cluster.apply([widgetCrd(), widget('w', { finalizers: ['example.com/hold'] }), deployment('web', 5), fixed])
   const changed = await client.patch('cm/base', { data: { a: '2' } })
@@ -164,7 +163,7 @@ t.test('reset passes finalizers and a dead webhook, and watchers see it', async 
   t.same(await client.list('widgets'), [])
 })
 
-t.test('reset leaves nothing of a rollout in progress', async (t) => {
+test('reset leaves nothing of a rollout in progress', async (t) => {
   for (let round = 0; round < 2; round++) {
     await cluster.apply([deployment('busy', 10), service('busy')])
     for await (const _ of client.watch('pods')) break
@@ -175,7 +174,7 @@ t.test('reset leaves nothing of a rollout in progress', async (t) => {
   }
 })
 
-t.test('reset handles more than one transaction and one page', async (t) => {
+test('reset handles more than one transaction and one page', async (t) => {
   const large = Array.from({ length: 6 }, (_, i) => configMap(`large-${i}`, { text: 'é'.repeat(450_000) }))
   for (const object of large) await client.create(object)
   const full = await cluster.checkpoint()
@@ -185,7 +184,7 @@ t.test('reset handles more than one transaction and one page', async (t) => {
   t.equal((await client.list('cm')).filter(({ data }) => data.text === large[0].data.text).length, 6)
 })
 
-t.test('a checkpoint brings back a deleted workload, and keeps untouched pods running', async (t) => {
+test('a checkpoint brings back a deleted workload, and keeps untouched pods running', async (t) => {
   await cluster.apply([deployment('web'), service('web')])
   await cluster.waitFor('deployment/web', 'Available')
   await cluster.waitFor('endpoints/web', ({ subsets }) => subsets[0].addresses)
@@ -207,11 +206,12 @@ t.test('a checkpoint brings back a deleted workload, and keeps untouched pods ru
   await cluster.waitFor('endpoints/web', ({ subsets }) => subsets[0].addresses[0].ip === rerun.status.podIP)
 })
 
-t.test('advancing the clock fires CronJobs, deadlines and TTLs, and disturbs neither nodes nor Raft', async (t) => {
+test('advancing the clock fires CronJobs, deadlines and TTLs, and disturbs neither nodes nor Raft', async (t) => {
   const readiness = async () =>
     (await client.get('node/node-1')).status.conditions
       .filter(({ type }) => type === 'Ready')
       .map((one) => [one.status, one.lastTransitionTime])
+  const began = cluster.clock.now()
   const before = [await readiness(), (await cluster.store.status()).term]
   const spec = {
     activeDeadlineSeconds: 600,
@@ -232,10 +232,10 @@ t.test('advancing the clock fires CronJobs, deadlines and TTLs, and disturbs nei
   await cluster.clock.advance(16 * 60_000)
   await cluster.waitFor(job, 'deleted')
   t.same([await readiness(), (await cluster.store.status()).term], before)
-  t.ok(cluster.clock.now() - Date.now() > 87 * 60_000)
+  t.ok(cluster.clock.now() - began > 87 * 60_000)
 })
 
-t.test('nodes are added, stopped, started and removed, and reset undoes each', async (t) => {
+test('nodes are added, stopped, started and removed, and reset undoes each', async (t) => {
   const labels = { 'node-role.kubernetes.io/gpu': '', 'kubernetes.io/arch': 'riscv64' }
   const node = await cluster.nodes.add({ labels, taints: ['gpu=yes:NoSchedule'], capacity: { cpu: 64, 'example.com/gpu': 2 } })
   t.has(node, {
@@ -268,7 +268,8 @@ t.test('nodes are added, stopped, started and removed, and reset undoes each', a
   )
 })
 
-t.test('kubeconfigFor authenticates users and ServiceAccounts', async (t) => {
+onThreads('kubeconfigFor authenticates users and ServiceAccounts', async (t) => {
+  await t.rejects(cluster.kubeconfigFor({ user: 'a', group: 'b' }), { code: 'InvalidOption', message: /groups/ })
   const whoAmI = async (kubeconfig) => (await apiAs(kubeconfig, AuthenticationV1Api).createSelfSubjectReview({ body: {} })).status.userInfo
   const user = await cluster.kubeconfigFor({ user: 'dév, O=system:masters', groups: ['a', 'b'] })
   const account = await cluster.kubeconfigFor({ serviceAccount: 'kube-public/default' })
@@ -279,7 +280,8 @@ t.test('kubeconfigFor authenticates users and ServiceAccounts', async (t) => {
   await t.rejects(cluster.kubeconfigFor({ serviceAccount: 'nobody' }), { code: 'NotFound' })
 })
 
-t.test('admission and conversion webhooks reach a local server', async (t) => {
+onThreads('admission and conversion webhooks reach a local server', async (t) => {
+  await t.rejects(cluster.webhooks.install(widgetCrd()), { code: 'InvalidManifest', message: /no webhook/ })
   const conversion = {
     strategy: 'Webhook',
     webhook: { conversionReviewVersions: ['v1'], clientConfig: { url: 'https://localhost:1/convert' } },
@@ -302,7 +304,7 @@ t.test('admission and conversion webhooks reach a local server', async (t) => {
   t.match((await client.get('widgets.v1beta1.example.com/w')).via, /^\/convert/)
 })
 
-t.test('a wait survives an API server restart, and ends when the cluster stops', async (t) => {
+test('a wait survives an API server restart, and ends when the cluster stops', async (t) => {
   t.same(
     (await cluster.actors()).filter(({ lastExit }) => lastExit?.startsWith('crashed')),
     [],

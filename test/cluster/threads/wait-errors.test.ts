@@ -1,7 +1,7 @@
 /** The error of a failed wait and the report of a failed test begin with the causes that `why` finds, and state each cause once. */
 import t from 'tap'
+import { failureReport } from '../../../src/cluster/threads/handle/failure-report.js'
 import { gistOf } from '../../../src/faults/verdicts/diagnostics/repeats.js'
-import { failureReport } from '../../../src/library/runners/suite.js'
 import { startCluster } from '../../support/cluster.js'
 
 t.setTimeout(300_000)

@@ -56,7 +56,11 @@ const groups = {
     page('hunt-results', 'troupe/hunt', 'HuntResult, Finding'),
     page('hunt-points', 'troupe/hunt', 'HuntPlan, Point, PointResult'),
     page('manifests', 'troupe/sim', 'checkManifests, textReport, htmlReport, junitReport, ManifestResult'),
-    page('simulator', 'troupe/sim', 'simulate, sweep, directed, exhaustive, SimOptions, SimRun, RunResult'),
+    page(
+      'simulator',
+      'troupe/sim',
+      'simulateCluster, simulate, sweep, directed, exhaustive, SimulateClusterOptions, SimOptions, SimRun, RunResult',
+    ),
     page('scenario', 'troupe/sim', 'OwnScenario, ScenarioContext, Invariant'),
     page('controller', 'troupe/sim', `resourceType, ${resources}, OwnController, Client, CachedReader`),
     page('scenario-context', 'troupe/sim', 'sleep, Clock, Random, Logger'),

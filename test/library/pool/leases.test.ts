@@ -53,7 +53,7 @@ t.test('a cluster is replaced after anything that a reset leaves', async (t) => 
   for (const leave of [
     (cluster) => cluster.clock.advance('1d'),
     (cluster) => apiOf(cluster.kubeconfig).request('POST', '/troupe/v1/clock.advance', { duration: '1d' }),
-    async ({ chaos }) => chaos.heal((await chaos.inject({ type: 'pause', actors: ['apiserver'] })).id),
+    async ({ chaos }) => chaos.heal((await chaos.inject({ type: 'pause', actors: ['apiserver'], optional: true })).id),
     (cluster) => cluster.kill('apiserver'),
     (cluster) => cluster.stop(),
     () => {},

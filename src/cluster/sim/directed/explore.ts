@@ -25,7 +25,7 @@ export function injectionPoints(spec: DirectedSpec, environment: RunEnvironment)
   if (!scenario.directed)
     throw new CodedError(
       'InvalidOption',
-      `Scenario "${scenario.name}" does not support directed exploration; use "storm", "race" or a scenario file`,
+      `Scenario "${scenario.name}" does not support directed exploration; use "storm", "race" or a module that exports \`scenario\``,
       {
         details: { option: 'strategy' },
       },

@@ -10,6 +10,7 @@ import type { TracePresentation } from '../../../kernel/trace/event.js'
 import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
 import type { CrashRule } from '../crash-watch.js'
 import type { OwnActor } from '../own-actor.js'
+import type { PortOptions } from '../ports.js'
 import type { ScenarioContext } from '../scenario-context.js'
 import type { SimulateOptions } from '../simulation.js'
 import type { TreeOptions } from '../tree.js'
@@ -31,6 +32,8 @@ export interface ScenarioReporter {
   readonly goal: (obligation: Obligation) => void
   /** Something that could not be injected or observed. It makes the run inconclusive. */
   readonly unchecked: OnUnchecked
+  /** What a user's workload or test has returned. */
+  readonly returned: (value: unknown) => void
   /** The objects at the end of a reference run, once the cluster is idle. */
   readonly finalObjects: (objects: readonly KubeObject[]) => void
 }
@@ -65,7 +68,7 @@ export interface Scenario {
   /** Cluster settings, which may depend on the seed. */
   readonly settings?: (
     seed: string,
-  ) => TreeOptions & Pick<SimulateOptions, 'limits' | 'surroundings' | 'wire' | 'failsOnLoggedBugs' | 'hasRarePaths'>
+  ) => TreeOptions & PortOptions & Pick<SimulateOptions, 'limits' | 'wire' | 'failsOnLoggedBugs' | 'journal'>
   /** Creates the scenario's own actors. It is called for each run. */
   readonly own?: (onUnchecked?: OnUnchecked) => readonly OwnActor[]
   /** Creates a copy of the scenario for one run, if its parts share state. */

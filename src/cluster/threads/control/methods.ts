@@ -65,6 +65,7 @@ export const methods: Readonly<Record<Method, MethodFacts>> = {
   'pods.writeLog': { args: ['pod', 'text'], api: 'stable', undoneBy: 'reset' },
   'pods.finish': { args: ['pod'], api: 'stable', undoneBy: 'reset' },
   'clock.now': { args: [], api: 'stable', undoneBy: 'reset', returns: 'value' },
+  'clock.sleep': { args: ['duration'], api: 'unstable', undoneBy: 'reset', onlyWaits: true },
   'clock.advance': { args: ['duration'], api: 'stable' },
   'nodes.list': { args: [], api: 'stable', undoneBy: 'reset', returns: 'value' },
   'nodes.add': { args: [], api: 'stable', callOptions: ['timeoutMs', 'signal'] },
@@ -98,6 +99,15 @@ export const methods: Readonly<Record<Method, MethodFacts>> = {
   'store.snapshot': { args: [], api: 'session', returns: 'stream' },
   'store.defragment': { args: [], api: 'stable' },
 }
+
+/** The paths of all of a Cluster's methods. */
+export const methodPaths: readonly string[] = [
+  ...Object.keys(methods),
+  'chaos.monitor',
+  'federation.join',
+  'federation.unjoin',
+  'federation.members',
+]
 
 /** Undefined for a name that is not in the table. */
 export const factsOf = (name: string): MethodFacts | undefined => (Object.hasOwn(methods, name) ? methods[name as Method] : undefined)

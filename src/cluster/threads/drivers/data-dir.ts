@@ -43,6 +43,9 @@ export interface DataDir {
   release(): Promise<void>
 }
 
+/** The part of a data directory that holds the cluster's small values. */
+export type StateDirectory = Pick<DataDir, 'path' | 'ephemeral' | 'readState' | 'writeState'>
+
 export const formatVersion = '1'
 export const deletingMarker = 'version.deleting'
 /** What a start writes before the API serves. Other entries may be the user's. */

@@ -27,7 +27,8 @@ export interface DeleteManifestOptions extends DeleteOptions {
 
 /** Reads manifests under the call's timeout and signal, because building a kustomization can take long. Their errors keep their text. */
 export async function readWithin(connection: Connection, source: ManifestSource, options: CallOptions): Promise<Unstructured[]> {
-  const [result] = await connection.call('read the manifests', options, (signal) => Promise.allSettled([readManifests(source, signal)]))
+  const read = (signal: AbortSignal) => connection.outside(() => Promise.allSettled([readManifests(source, signal)]))
+  const [result] = await connection.call('read the manifests', options, read)
   if (result.status === 'rejected') throw result.reason
   return result.value
 }

@@ -4,9 +4,9 @@
  * be undone, and the timestamps may be the result of a wrong clock.
  */
 import { parseTime } from '../../../kubernetes/api/meta/time.js'
-import type { Started } from '../lifecycle.js'
 import { replicaNames } from '../topology/topology.js'
 import { decode, prefixes, type Snapshot } from './keyspace.js'
+import type { ClusterParts } from './parts.js'
 import { createStoreReader } from './store-reader.js'
 
 const minuteMs = 60_000
@@ -22,7 +22,7 @@ interface Stamp {
   readonly at: number
 }
 
-export async function warnOfFutureObjects(cluster: Started, snapshot: Snapshot): Promise<void> {
+export async function warnOfFutureObjects(cluster: ClusterParts, snapshot: Snapshot): Promise<void> {
   const now = cluster.context.clock.now() + cluster.time.offsetMs
   const found = [...objectsAfter(snapshot, now + toleranceMs), ...(await renewalAfter(cluster, snapshot, now + toleranceMs))]
   if (found.length === 0) return
@@ -72,7 +72,7 @@ function decodeIfValid(item: Parameters<typeof decode>[0]): ReturnType<typeof de
  * Finds a renewal of a node's Lease after `limit`. In an idle cluster, only these heartbeats show the last run's time. This start has
  * overwritten them, so they are read from the store's history.
  */
-async function renewalAfter({ context, settings }: Started, snapshot: Snapshot, limit: number): Promise<Stamp[]> {
+async function renewalAfter({ context, settings }: ClusterParts, snapshot: Snapshot, limit: number): Promise<Stamp[]> {
   const store = createStoreReader(context, replicaNames(settings.replicas))
   let item = [...snapshot.values()].find(({ key }) => key.startsWith(prefixes.nodeLeases))
   for (let renewals = 0; item && renewals < renewalsMax; renewals++) {

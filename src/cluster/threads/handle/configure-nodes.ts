@@ -5,15 +5,19 @@ import type { Node, Taint } from '../../../kubernetes/api/types/core-v1.js'
 import { nodes } from '../../../kubernetes/client/resources.js'
 import { isConflict, isNotFound } from '../../../kubernetes/client/status-error.js'
 import type { NodeConfig } from '../../config/node-config.js'
-import type { Started } from '../lifecycle.js'
 import type { Connection } from './connection.js'
+import type { ClusterParts } from './parts.js'
 
 type Configs = Readonly<Record<string, NodeConfig>>
 
 const none: NodeConfig = { labels: {}, taints: [] }
 
 /** Also removes what an earlier start of the data directory set and this one does not. Throws 'InvalidOption'. */
-export async function configureNodes({ settings, options, dataDir }: Started, { client }: Connection, signal: AbortSignal): Promise<void> {
+export async function configureNodes(
+  { settings, options, dataDir }: ClusterParts,
+  { client }: Connection,
+  signal: AbortSignal,
+): Promise<void> {
   const { nodeConfigs = {}, components } = settings
   const earlier = ((options.dataDir && (await dataDir.readState())['nodeConfigs']) || {}) as Configs
   const names = Object.keys({ ...earlier, ...nodeConfigs })

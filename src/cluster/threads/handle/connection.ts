@@ -1,7 +1,8 @@
 /** What every call of the test API shares: an administrator's client, a deadline, and the form of its errors. */
 
+import type { Clock } from '../../../base/clock.js'
 import { CodedError, codeOf } from '../../../base/errors.js'
-import { createSystemClock } from '../../../base/platform/system-clock.js'
+import type { Outside } from '../../../faults/active-runs.js'
 import type { Components } from '../../../faults/components.js'
 import type { SecretValues } from '../../../faults/verdicts/secrets.js'
 import type { CacheGoals } from '../../../kernel/activity.js'
@@ -19,12 +20,25 @@ const timeoutMsDefault = 30_000
 /** A longer timer would fire at once. */
 const timerMsMax = 2 ** 31 - 1
 
-export class Connection {
-  /** Real time, whatever a test runner's fake timers or clock.advance() do. */
-  readonly clock = createSystemClock()
+/** See ClusterParts. */
+interface ConnectionParts {
+  readonly clock: Clock
+  readonly outside: Outside
+  readonly components: Components
+  readonly secrets: SecretValues
+  readonly server: string | undefined
+  readonly environment: { readonly pki: Pki }
   readonly transport: Transport
   readonly context: Context
-  readonly server: string
+  readonly signal: AbortSignal
+}
+
+export class Connection {
+  readonly clock: Clock
+  readonly outside: Outside
+  readonly transport: Transport
+  readonly context: Context
+  readonly server: string | undefined
   readonly pki: Pki
   readonly client: Client
   readonly mapper: ResourceMapper
@@ -39,23 +53,9 @@ export class Connection {
   readonly #emitWarning = createWarningEmitter()
   #queue: Promise<unknown> = Promise.resolve()
 
-  constructor({
-    transport,
-    context,
-    signal,
-    server,
-    environment,
-    secrets,
-    components,
-  }: {
-    readonly components: Components
-    readonly secrets: SecretValues
-    readonly server: string
-    readonly environment: { readonly pki: Pki }
-    readonly transport: Transport
-    readonly context: Context
-    readonly signal: AbortSignal
-  }) {
+  constructor({ clock, outside, transport, context, signal, server, environment, secrets, components }: ConnectionParts) {
+    this.clock = clock
+    this.outside = outside
     this.transport = transport
     this.context = context
     this.server = server

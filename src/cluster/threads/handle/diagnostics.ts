@@ -15,8 +15,10 @@ import { deployments, events, nodes, pods } from '../../../kubernetes/client/res
 import type { Explanation } from '../../../kubernetes/why/explanation.js'
 import { withinLimit } from '../../../kubernetes/why/messages.js'
 import { describeActors, describeExit, isUp } from './actor-info.js'
+import { clientLines, readClients, unwatchedLines } from './client-lines.js'
 import type { Connection } from './connection.js'
 import type { ActorCrash } from './crashes.js'
+import { failureLines } from './failure-lines.js'
 import { isReady } from './is-ready.js'
 import type { Unstructured } from './kinds.js'
 import { listAll } from './list-watch.js'
@@ -65,6 +67,23 @@ async function report(connection: Connection, asked: Promise<Answers>, parts: Re
   return [...answerLines(answers), ...given.remarks, ...texts].join('\n')
 }
 
+/** The sections on what the test itself has put in place. `object` is what it waits for. */
+function ofTest(connection: Connection, object?: Unstructured): Record<string, Lines> {
+  return {
+    'Active faults': async () => connection.components.describeFaults(),
+    async 'Your clients'(signal) {
+      const clients = await readClients(connection, signal)
+      // A fault on requests must not hide the clients.
+      const unwatched = object ? await unwatchedLines(connection, object, clients, signal).catch(() => []) : []
+      return [...clientLines(clients), ...unwatched]
+    },
+  }
+}
+
+/** For a wait that has found no object. */
+export const describeAbsence = (connection: Connection, note: string): Promise<string> =>
+  report(connection, Promise.resolve({ answers: [], remarks: note ? [note] : [] }), ofTest(connection))
+
 /** Asks about one of each group of pods that are in the same state. It never rejects. */
 async function askWhy(connection: Connection, objects: readonly Unstructured[]): Promise<Answers> {
   const distinct = firstOfEach(objects, (one) => (one.kind === 'Pod' ? replicaKey(one as Pod) : String(one.metadata.uid)))
@@ -110,6 +129,7 @@ export function describeObjects(
   const isUnexplained = async (): Promise<boolean> => !(await asked).answers[0]?.blockers
   const noted = asked.then(({ answers, remarks }) => ({ answers, remarks: note ? [...remarks, note] : remarks }))
   return report(connection, noted, {
+    ...ofTest(connection, objects[0]),
     'Deletion waits for finalizers': async () => (deletionTimestamp && (await isUnexplained()) ? finalizers : []),
     Status: async () => (status ? statusLines(status, name) : ['none']),
     Pods: async (signal) => (labelSelector ? podLines((await listAll(connection, pods, { namespace, labelSelector, signal })).items) : []),
@@ -141,12 +161,12 @@ export async function describeCluster(
       return problem ? [`Not shown, because it could quote a Secret. ${problem}`] : lines
     }
   const servers = participants(supervisor, (role) => role === 'apiserver').map(({ spec }) => spec.start.name)
-  const { failureLines } = await import('./failure-lines.js')
   const asked = askAboutCluster(connection).then(
     async (found): Promise<Answers> => (found.answers.length > 0 && (await secretsRead) ? { answers: [], remarks: [] } : found),
     (error: unknown): Answers => ({ answers: [], remarks: [shownLine(connection, messageOf(error))] }),
   )
   const text = await report(connection, asked, {
+    ...ofTest(connection),
     'Actors with problems': () => actorLines(supervisor),
     'Refused requests': quoted((signal) => failureLines(connection, servers, 'request', signal)),
     'Failed webhook calls': quoted((signal) => failureLines(connection, servers, 'webhook', signal)),

@@ -7,14 +7,16 @@ import type { Supervisor } from '../../../kernel/supervision/supervisor.js'
 import type { ThreadHost } from '../../../kernel/thread/host.js'
 import { type KubeletApiProtocol, kubeletName } from '../../../kubernetes/kubelet-api/protocol.js'
 
+type Host = Pick<ThreadHost, 'join'>
+
 export class KubeletLogs implements LocalLogs {
-  readonly #host: ThreadHost
+  readonly #host: Host
   readonly #supervisor: Supervisor
-  #guest: ReturnType<ThreadHost['join']> | undefined
+  #guest: ReturnType<Host['join']> | undefined
   #context: Context | undefined
   #isClosed = false
 
-  constructor(host: ThreadHost, supervisor: Supervisor) {
+  constructor(host: Host, supervisor: Supervisor) {
     this.#host = host
     this.#supervisor = supervisor
   }

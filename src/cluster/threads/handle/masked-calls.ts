@@ -6,12 +6,12 @@ import type { ClusterMonitor } from '../../../faults/live-checks.js'
 import type { ChaosResult } from '../../../faults/result.js'
 import type { SecretValues } from '../../../faults/verdicts/secrets.js'
 import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
-import { methods } from '../control/methods.js'
-import type { Started } from '../lifecycle.js'
+import { methodPaths } from '../control/methods.js'
 import { replicaNames } from '../topology/topology.js'
 import type { Cluster } from '../types.js'
 import type { ClusterChaos } from './chaos.js'
 import { Connection } from './connection.js'
+import type { ClusterParts } from './parts.js'
 import { SecretWatch } from './secret-watch.js'
 
 type Method = (...args: unknown[]) => unknown
@@ -21,10 +21,7 @@ const catchUpMs = 2_000
 /** Errors with these codes describe the call and not the cluster, so they are masked without waiting for the latest Secrets. */
 const promptCodes = ['Aborted', 'NotRunning', 'InvalidOption', 'DeadlineExceeded', 'NotFound']
 /** stop() is left out: it cannot fail, and its callers share one promise. */
-const maskedMethods = [
-  ...Object.keys(methods).filter((name) => name !== 'stop'),
-  ...['chaos.monitor', 'federation.join', 'federation.unjoin', 'federation.members'],
-]
+const maskedMethods = methodPaths.filter((name) => name !== 'stop')
 
 export class ClusterMask {
   readonly #values: SecretValues
@@ -32,10 +29,10 @@ export class ClusterMask {
   readonly #watch: SecretWatch
 
   /** Starts to watch the Secrets. */
-  constructor(started: Started) {
-    const { replicas, components } = started.settings
-    this.#values = started.secrets
-    this.#connection = new Connection(started)
+  constructor(parts: ClusterParts) {
+    const { replicas, components } = parts.settings
+    this.#values = parts.secrets
+    this.#connection = new Connection(parts)
     this.#watch = new SecretWatch(this.#connection, replicaNames(replicas), this.#values)
     this.#watch.start({ isEncrypted: components?.apiServer.encryption !== undefined })
   }

@@ -10,12 +10,12 @@ import type { SupervisorSpec } from '../../../kernel/supervision/child-spec.js'
 import type { KubeletConfig } from '../../../kubernetes/node/kubelet/config.js'
 import type { KubeletProtocol } from '../../../kubernetes/node/kubelet/protocol.js'
 import { type NodeSettings, nodeSettings, resolveOptions } from '../../config/options.js'
-import type { Started } from '../lifecycle.js'
 import { mapWorkers, withPlacement } from '../topology/placement.js'
 import { podNetworkNode } from '../topology/pod-network.js'
 import { nodeSupervisor, topology } from '../topology/topology.js'
 import { extendConfig } from '../topology/workers.js'
 import { sendFaultRequest } from './drivers/fault-socket.js'
+import type { ClusterParts } from './parts.js'
 
 export interface PoolNode {
   readonly name: string
@@ -43,10 +43,10 @@ export class NodePool {
   onChange = async (): Promise<void> => {}
   afterExclusive = (): void => {}
   readonly #oneAtATime = createLimiter(1)
-  readonly #cluster: Started
+  readonly #cluster: ClusterParts
   readonly #nodes = new Map<string, PoolNode>()
 
-  constructor(cluster: Started) {
+  constructor(cluster: ClusterParts) {
     this.#cluster = cluster
     const { nodes, components } = cluster.settings
     if (components?.hasKubelets !== false)
@@ -134,6 +134,7 @@ export class NodePool {
     const { supervisor, settings, environment } = this.#cluster
     const volumesCut = settings.runtime === 'sim' ? 0 : await this.#powerOff(`kubelet-${name}`, losesUnsynced)
     if (this.#hasActors(name)) await supervisor.stopChild(actorsOf(name))
+    if (settings.runtime === 'sim') await this.#cluster.endContainers(name)
     // A runtime server that cannot be reached is restarting, and loses the node's rules anyway.
     if (settings.runtime === 'oci')
       await sendFaultRequest(networkSocketOf(environment.runtimeSocket), 'nodeDown', { node: name }).catch(() => {})

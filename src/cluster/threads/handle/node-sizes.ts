@@ -7,9 +7,9 @@ import { getOwn } from '../../../base/records.js'
 import { nodes } from '../../../kubernetes/client/resources.js'
 import type { KubeletProtocol } from '../../../kubernetes/node/kubelet/protocol.js'
 import type { KubeletSettings } from '../../config/kubelet-settings.js'
-import type { Started } from '../lifecycle.js'
 import type { Connection } from './connection.js'
 import type { NodePool } from './node-pool.js'
+import type { ClusterParts } from './parts.js'
 
 /** The names of the resources that each node's kubelet reports. */
 type ResourcesByNode = Record<string, readonly string[]>
@@ -20,7 +20,7 @@ const sizeSettings: (keyof KubeletSettings)[] = ['capacity', 'systemReserved', '
  * Waits for each kubelet's size report, and removes from its Node the resources that only an earlier start set. Throws 'InvalidOption' if
  * one of the initial nodes reserves too much.
  */
-export async function applyNodeSizes(cluster: Started, { client }: Connection, pool: NodePool, signal: AbortSignal): Promise<void> {
+export async function applyNodeSizes(cluster: ClusterParts, { client }: Connection, pool: NodePool, signal: AbortSignal): Promise<void> {
   const { settings, options, dataDir, context, supervisor, startTimeoutMs: timeoutMs } = cluster
   const earlier = options.dataDir ? ((await dataDir.readState())['nodeResources'] as ResourcesByNode | undefined) : undefined
   const hasSizes = settings.components?.nodeKubelets || sizeSettings.some((name) => settings.components?.kubelet[name] !== undefined)

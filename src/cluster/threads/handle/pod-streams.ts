@@ -122,8 +122,11 @@ export async function exec(
   const { container = defaultContainer(pod), stdin } = options
   const input = stdin === undefined ? undefined : Buffer.from(stdin)
   const params = { namespace, pod: name, container, command, stdin: input !== undefined, stdout: true, stderr: true, tty: false }
+  const kubelet = kubeletOf(connection, pod)
+  if (!kubelet && connection.server === undefined)
+    throw new CodedError('ActorNotRunning', `the kubelet of ${pod.spec?.nodeName} is not running`)
   const stream =
-    kubeletOf(connection, pod)?.stream('exec', params, { signal }) ??
+    kubelet?.stream('exec', params, { signal }) ??
     (await (await import('./drivers/remote-streams.js')).remoteExec(connection, params, signal))
   const feed = async (bytes: Uint8Array) => {
     for (let at = 0; at < bytes.length; at += stdinChunkBytes)

@@ -8,7 +8,7 @@ import { replicaNames } from '../topology/topology.js'
 import type { Cluster } from '../types.js'
 import { createStoreReader } from './store-reader.js'
 
-/** Kubelets are left running, because simulated containers end with their kubelet's thread. */
+/** Only the simulator's check also restarts the kubelets. */
 const roles = ['controller', 'scheduler', 'addon']
 const limitsMs = { barrier: 60_000, timers: 12_000, restart: 2_000 }
 

@@ -11,24 +11,24 @@ import {
   type Settled,
   settledOf,
 } from '../../../kubernetes/client/barrier.js'
-import type { Started } from '../lifecycle.js'
 import type { Connection } from './connection.js'
 import type { CallOptions } from './options.js'
+import type { ClusterParts } from './parts.js'
 
 /** How long a call that must also work in a busy cluster waits for the actors. */
 const patienceMs = 6_000
 /** An injected fault may keep them from ever finishing. */
 const faultyPatienceMs = 1_000
 
-export function hasFaults({ chaos }: Started): boolean {
+export function hasFaults({ chaos }: ClusterParts): boolean {
   const { faults, plans } = chaos.active()
   return faults.length + plans.length > 0
 }
 
-export const patienceOf = (cluster: Started): number => (hasFaults(cluster) ? faultyPatienceMs : patienceMs)
+export const patienceOf = (cluster: ClusterParts): number => (hasFaults(cluster) ? faultyPatienceMs : patienceMs)
 
 /** Simulated containers start and stop within a second. Real ones can take any time, so checkpoints and resets do not wait for them. */
-export const restingKinds = ({ settings }: Started): TaskKind[] => [
+export const restingKinds = ({ settings }: ClusterParts): TaskKind[] => [
   'cache',
   'work',
   'removal',
@@ -48,7 +48,7 @@ export async function namingBusyActors<T>(call: (onBusy: (busy: readonly BusyAct
 }
 
 /** cluster.settled(). */
-export function settled({ context, supervisor }: Started, connection: Connection, options: CallOptions = {}): Promise<Settled> {
+export function settled({ context, supervisor }: ClusterParts, connection: Connection, options: CallOptions = {}): Promise<Settled> {
   return namingBusyActors((onBusy) =>
     connection.call('wait for the cluster to settle', options, (signal) =>
       barrier(
@@ -69,7 +69,7 @@ export interface Attempt {
 
 /** Waits for the actors for a limited time, and logs a warning if they have not finished. */
 export async function trySettling(
-  cluster: Started,
+  cluster: ClusterParts,
   { clock, ownWork }: Pick<BarrierParts, 'clock' | 'ownWork'>,
   { caller, ...options }: Attempt,
 ): Promise<BarrierResult> {

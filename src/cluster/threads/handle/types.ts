@@ -94,8 +94,10 @@ export interface Checkpoint {
 }
 
 export interface ClusterClock {
-  /** The cluster's time: the machine's, plus all advances. */
+  /** The cluster's time: the machine's or the simulator's, plus all advances. */
   now(): Date
+  /** Waits for milliseconds, or for a duration such as '5s', up to a day. In the simulator it takes virtual time, and replaces setTimeout(). */
+  sleep(duration: string | number, options?: Pick<CallOptions, 'signal'>): Promise<void>
   /** Jumps ahead by milliseconds, or by a duration such as '1h30m' or '7d', up to 1,000 days in total. Due timers fire once. */
   advance(duration: string | number, options?: CallOptions): Promise<void>
 }

@@ -22,17 +22,26 @@ const forms = "'Ready', 'condition=Ready=False', a phase, 'jsonpath={.status.rea
 export function checkOf(condition: unknown): Check {
   if (typeof condition === 'function') return (object) => object && condition(object)
   if (typeof condition !== 'string') throw new ConditionError(`expected a condition such as ${forms}`)
-  const text = unquoted(condition.replace(/^--for[= ]/, ''))
+  const text = withoutFlag(condition)
   if (text === 'exists' || /^create$/i.test(text)) return (object) => object
   if (text === 'deleted' || /^delete$/i.test(text)) return isAbsent
   if (text.startsWith('jsonpath=')) return jsonPathCheck(text.slice('jsonpath='.length))
-  const [, type, status] = /^(?:condition=)?(\w[-\w./:]*)(?:=(true|false|unknown))?$/i.exec(text) ?? []
+  const { type, status } = conditionOf(condition) ?? {}
   if (type && !/^(condition|jsonpath|(status|spec|metadata)\.[^/]*)$/.test(type))
     return (object) => hasCondition(object, type, status) || (!status && isSameWord(object?.status?.phase, type))
   const field = /^\{?\.?((?:status|spec|metadata)\.[\w.]+)\}?(=[^=]+)?$/.exec(text)
   throw new ConditionError(
     field ? `for a field, write 'jsonpath={.${field[1]}}${field[2] ?? ''}'` : `expected a condition such as ${forms}`,
   )
+}
+
+const withoutFlag = (condition: string): string => unquoted(condition.replace(/^--for[= ]/, ''))
+
+/** Splits a condition type or a phase from its status. */
+export function conditionOf(condition: unknown): { readonly type: string; readonly status: string | undefined } | undefined {
+  if (typeof condition !== 'string') return undefined
+  const [, type, status] = /^(?:condition=)?(\w[-\w./:]*)(?:=(true|false|unknown))?$/i.exec(withoutFlag(condition)) ?? []
+  return type ? { type, status } : undefined
 }
 
 /** Removes the quotes that a shell would have removed from a copied command. */

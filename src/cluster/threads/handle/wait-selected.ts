@@ -6,6 +6,7 @@ import { type Connection, unlessMissing } from './connection.js'
 import type { Unstructured } from './kinds.js'
 import { listAndWatch } from './list-watch.js'
 import type { NamespaceOptions } from './options.js'
+import { mustNotBeHeldUp } from './passed-states.js'
 import { discoveryRetryMs, explainTimeout, type WaitCondition } from './wait.js'
 import { ConditionError, checkOf, isAbsent } from './wait-condition.js'
 
@@ -65,6 +66,7 @@ export async function waitForSelected(
       })
       if ('result' in verdict) return verdict.result
       last = verdict
+      await mustNotBeHeldUp(connection, last.objects ?? [], condition, signal)
     }
     return undefined
   }

@@ -2,10 +2,11 @@
 import { sleep } from '../../../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
 import { type Connection, unlessMissing } from './connection.js'
-import { describeObjects } from './diagnostics.js'
+import { describeAbsence, describeObjects } from './diagnostics.js'
 import type { AnyRef, Unstructured } from './kinds.js'
 import { listAndWatch } from './list-watch.js'
 import type { NamespaceOptions } from './options.js'
+import { describeEnd, mustNotHavePassed } from './passed-states.js'
 import { nameOf, type Target } from './resource-mapper.js'
 import { type Check, ConditionError, checkOf, isAbsent } from './wait-condition.js'
 
@@ -33,13 +34,14 @@ export async function waitFor(
             last = object
             note = object ? '' : `It does not exist${target.namespace && ` in namespace "${target.namespace}"`}.`
             try {
-              return await check(object)
+              if (await check(object)) return true
             } catch (error) {
               if (error instanceof ConditionError) throw error
               // A predicate often reads a field that is not set yet.
               note = `The ${typeof condition === 'string' ? 'JSONPath failed' : 'predicate threw'}: ${messageOf(error)}`
-              return false
             }
+            if (object) mustNotHavePassed(object, condition)
+            return false
           })
         } catch (error) {
           unlessMissing(error)
@@ -77,15 +79,18 @@ interface TimeoutDetails {
   readonly others?: readonly Unstructured[]
 }
 
-/** Turns a timeout into a 'WaitTimeout' that explains the object. Returns other errors unchanged. */
+/** Turns a timeout, or the end of a wait for a state that has passed, into a 'WaitTimeout' that explains the object. Returns other errors unchanged. */
 export async function explainTimeout(
   connection: Connection,
   error: unknown,
   object: Unstructured | undefined,
   { checkFailure, note = '', others = [] }: TimeoutDetails = {},
 ): Promise<unknown> {
-  if (codeOf(error) !== 'DeadlineExceeded') return error
-  const lines = [messageOf(error), checkFailure, object ? await describeObjects(connection, [object, ...others], note) : note]
+  const isLate = codeOf(error) === 'DeadlineExceeded'
+  if (!isLate && codeOf(error) !== 'WaitTimeout') return error
+  const end = isLate && object && describeEnd(object)
+  const report = await (object ? describeObjects(connection, [object, ...others], note) : describeAbsence(connection, note))
+  const lines = [messageOf(error), checkFailure, end && `${end}.`, report]
   return new CodedError('WaitTimeout', lines.filter(Boolean).join('\n'), { details: { object } })
 }
 

@@ -21,7 +21,7 @@ export interface WhyOptions extends NamespaceOptions {
 }
 
 export async function why(connection: Connection, ref: ObjectRef, options: WhyOptions = {}): Promise<Explanation> {
-  const { explainWithComponents } = await import('../../../faults/explain.js')
+  const { explainWithComponents } = await connection.outside(() => import('../../../faults/explain.js'))
   return explainWithComponents(connection.components, options.timeoutMs, (limit) => askApiServer(connection, ref, { ...options, ...limit }))
 }
 

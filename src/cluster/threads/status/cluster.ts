@@ -1,44 +1,29 @@
 /** Finds what keeps a cluster from working. It needs no working API server or store, and writes nothing. */
 
-import type { Clock } from '../../../base/clock.js'
 import { messageOf } from '../../../base/errors.js'
-import { createSystemClock } from '../../../base/platform/system-clock.js'
 import { findCondition } from '../../../kubernetes/api/meta/conditions.js'
 import { joinedLabel } from '../../../kubernetes/api/meta/joined-nodes.js'
 import type { Node } from '../../../kubernetes/api/types/core-v1.js'
 import { createClient } from '../../../kubernetes/client/client.js'
 import { nodes } from '../../../kubernetes/client/resources.js'
 import { type ActorInfo, describeActors, isUp } from '../handle/actor-info.js'
-import type { Started } from '../lifecycle.js'
+import type { ClusterParts } from '../handle/parts.js'
 import { actorProblems } from './actors.js'
-import { certificateProblems, dataDirProblems } from './drivers/host.js'
 import { probe } from './probe.js'
 import { checkEtcd, lostQuorum, replicaProblems, stalledReplicas } from './store.js'
 import type { Problem } from './types.js'
 
-export async function clusterProblems(started: Started): Promise<Problem[]> {
-  const { supervisor, journal, dataDir, environment } = started
-  const { pki, frontProxy } = environment
-  const clock = createSystemClock()
+export async function clusterProblems(parts: ClusterParts): Promise<Problem[]> {
+  const { supervisor, journal, clock } = parts
   const actors = await describeActors(supervisor)
   const replicas = actors.filter(({ role }) => role === 'store-replica')
-  const certificates = {
-    CA: pki.caCertificate,
-    "API server's": pki.serverCertificate,
-    "administrator's": pki.adminCertificate,
-    ...(frontProxy && { "front proxy's": frontProxy.certificate }),
-  }
   const quorum = lostQuorum(replicas)
   const canServe = quorum.length === 0 && actors.some((one) => one.role === 'apiserver' && one.state === 'running')
-  const folders = replicas.filter(({ state }) => isUp(state)).map(({ name }) => name)
   const [stalled, requests] = await Promise.all([
-    quorum.length === 0 ? stalledReplicas(replicas, started.store) : [],
-    canServe ? requestProblems(started, actors, clock) : [],
+    quorum.length === 0 ? stalledReplicas(replicas, parts.store) : [],
+    canServe ? requestProblems(parts, actors) : [],
   ])
   return [
-    ...(await dataDirProblems(dataDir.path, ['pki', ...folders])),
-    ...certificateProblems(certificates, clock.now(), 'Restart the cluster, which renews those that it issued'),
-    ...[started.standIns?.failure() ?? []].flat().map(({ message }) => ({ actor: 'stand-ins', message })),
     ...quorum,
     ...replicaProblems(replicas),
     ...stalled,
@@ -48,11 +33,7 @@ export async function clusterProblems(started: Started): Promise<Problem[]> {
 }
 
 /** Makes a request that needs the API server and the store. */
-async function requestProblems(
-  { context, transport, environment }: Started,
-  actors: readonly ActorInfo[],
-  clock: Clock,
-): Promise<Problem[]> {
+async function requestProblems({ context, transport, environment, clock }: ClusterParts, actors: readonly ActorInfo[]): Promise<Problem[]> {
   const { externalEtcd } = environment
   const proxy = actors.find(({ role, state }) => role === 'store-proxy' && isUp(state))
   const client = createClient({ transport, clock, userAgent: 'troupe' })

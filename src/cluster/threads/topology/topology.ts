@@ -246,6 +246,8 @@ function mountsFor(
   return runtime === 'oci' ? { mounts, volumeFolders: volumeFoldersOf(directory, nodeMounts) } : {}
 }
 
+export const machineFolderOf = (dataDir: string, node: string): string => `${dataDir}/runtime/simulated/${node}`
+
 export function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environment: ClusterEnvironment): SupervisorSpec {
   const { components } = settings
   const own = settings.nodeConfigs?.[node.name]
@@ -264,6 +266,7 @@ export function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, en
             directory: `${environment.directory}/nodes/${node.name}`,
             dataDirectory: environment.directory,
             socket: environment.runtimeSocket,
+            ...(settings.runtime === 'sim' ? { machineFolder: machineFolderOf(environment.directory, node.name) } : {}),
             ...namesFor(settings, environment),
             ...mountsFor(node, settings, environment),
             ...(settings.portMap ? { portMap: settings.portMap } : {}),

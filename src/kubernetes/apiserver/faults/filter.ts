@@ -12,6 +12,7 @@ import {
   expired,
   forbidden,
   internalError,
+  notFound,
   serviceUnavailable,
   timeout,
   tooManyRequests,
@@ -117,6 +118,16 @@ function succeeded(outcome: Settled): boolean {
   return 'reply' in outcome && 'status' in outcome.reply && outcome.reply.status < 300
 }
 
+/** By these, clients such as client-go tell one error from another. */
+const otherReasons: Readonly<Record<number, string>> = {
+  400: 'BadRequest',
+  405: 'MethodNotAllowed',
+  406: 'NotAcceptable',
+  413: 'RequestEntityTooLarge',
+  415: 'UnsupportedMediaType',
+  422: 'Invalid',
+}
+
 /** Builds an injected error with the text that Kubernetes would give for that status code. */
 function errorOf({ code, message, retryAfterSeconds = 1 }: ApiSpec & { type: 'error' }, { info, user }: FaultRequest): ApiError {
   const resource = { group: info.group, resource: info.resource }
@@ -125,6 +136,8 @@ function errorOf({ code, message, retryAfterSeconds = 1 }: ApiSpec & { type: 'er
       return message === undefined ? unauthorized() : new ApiError(401, 'Unauthorized', message)
     case 403:
       return forbidden(resource, info.name, message ?? forbiddenText(attributesOf(info, user, new URLSearchParams())))
+    case 404:
+      return message === undefined ? notFound(resource, info.name) : new ApiError(404, 'NotFound', message)
     case 409:
       return conflict(
         resource,
@@ -142,6 +155,6 @@ function errorOf({ code, message, retryAfterSeconds = 1 }: ApiSpec & { type: 'er
     case 504:
       return timeout(message ?? 'request did not complete within the allotted timeout', retryAfterSeconds)
     default:
-      return new ApiError(code, '', message ?? 'refused')
+      return new ApiError(code, otherReasons[code] ?? '', message ?? `the server responded with the status code ${code}`)
   }
 }

@@ -147,7 +147,8 @@ async function attemptRequest(options: PipelineOptions, request: RequestContext,
   try {
     const result = await withDeadline(options, request, attempt, () => handler(call))
     attempt.isRefused = review !== undefined && isDenial(result)
-    return finish(request.trace?.handled(result) ?? result, encoding, request, call.warnings)
+    const followed = options.clients?.handled(request, result) ?? result
+    return finish(request.trace?.handled(followed) ?? followed, encoding, request, call.warnings)
   } catch (error) {
     // Error responses carry warnings too.
     if (call.warnings.size > 0) headers.warning = warningHeaders(call.warnings)

@@ -1,15 +1,19 @@
 /** Adds an HTTPS client's request, its response and its watch events to a running recording. Headers and bodies are never passed on. */
 
-import { Feed, type later, type over } from '../../../base/feed.js'
 import type { OutsideMessage, OutsideTracer } from '../../../kernel/tracer.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { HttpRequest, HttpResponse } from '../../http/listener.js'
-import type { HandlerResult, ServedEvent, User } from './request.js'
+import { type Batch, ObservedFeed } from './observed-feed.js'
+import type { HandlerResult, User } from './request.js'
 import type { RequestInfo } from './router.js'
 
-type Batch = readonly ServedEvent[]
-
 const printable = (text: string, charsMax: number): string => text.slice(0, charsMax).replace(/[^\p{L}\p{N} .:@_-]/gu, '')
+
+/** Such as `kubectl (admin)`. */
+export function clientNameOf({ headers }: HttpRequest, user: User | undefined): string {
+  const program = printable(headers['user-agent']?.split(/[/ ]/)[0] ?? '', 40) || 'client'
+  return `${program} (${user ? printable(user.name, 100) : 'unauthenticated'})`
+}
 
 export class ClientTrace {
   readonly #tracer: OutsideTracer
@@ -73,33 +77,7 @@ export class ClientTrace {
 
   #record(direction: 'sent' | 'received', message: OutsideMessage): void {
     if (!this.#tracer.isRecording()) return
-    const program = (): string => printable(this.#incoming.headers['user-agent']?.split(/[/ ]/)[0] ?? '', 40) || 'client'
-    this.#client ??= `${program()} (${this.#user ? printable(this.#user.name, 100) : 'unauthenticated'})`
+    this.#client ??= clientNameOf(this.#incoming, this.#user)
     this.#tracer.record(direction, this.#client, message, this)
-  }
-}
-
-class ObservedFeed extends Feed<Batch> {
-  readonly #source: Feed<Batch>
-  readonly #onBatch: (batch: Batch) => void
-  #onClose: (() => void) | undefined
-
-  constructor(source: Feed<Batch>, onBatch: (batch: Batch) => void, onClose: () => void) {
-    super()
-    this.#source = source
-    this.#onBatch = onBatch
-    this.#onClose = onClose
-  }
-
-  take(wake: () => void): Batch | typeof later | typeof over {
-    const batch = this.#source.take(wake)
-    if (typeof batch !== 'symbol') this.#onBatch(batch)
-    return batch
-  }
-
-  close(): void {
-    this.#source.close()
-    this.#onClose?.()
-    this.#onClose = undefined
   }
 }

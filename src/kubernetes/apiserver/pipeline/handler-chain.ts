@@ -51,6 +51,7 @@ import type { Lookup } from '../watch-cache/lookup.js'
 import type { Setbacks } from '../write-history/setbacks.js'
 import { createPipeline, type Pipeline } from './pipeline.js'
 import { Readiness } from './readiness.js'
+import type { RecentClients } from './recent-clients.js'
 import type { RecentFailures } from './recent-failures.js'
 import type { Handler } from './request.js'
 
@@ -82,6 +83,7 @@ export interface HandlerChainOptions extends AddonApisOptions, Pick<KubeletsOpti
   readonly why?: Handler
   readonly setbacks?: Setbacks
   readonly failures?: RecentFailures
+  readonly clients?: RecentClients
   readonly lookup: Lookup
   readonly admission: AdmissionChain
   readonly extensions: ExtensionServers
@@ -215,6 +217,7 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
     faults: createApiFaults(context, registry, () => lookup.revision, options.setbacks),
     setbacks: options.setbacks,
     failures: options.failures,
+    clients: options.clients,
     requestTimeoutMs,
     audit: options.audit,
     flow,

@@ -18,6 +18,7 @@ import type { ProtobufEncoder } from '../response/protobuf-encoding.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import type { Setbacks } from '../write-history/setbacks.js'
 import type { ClientTrace } from './client-trace.js'
+import type { RecentClients } from './recent-clients.js'
 import type { RecentFailures } from './recent-failures.js'
 import type { ApiCall, Handler, HandlerResult, ResourceTarget, User, Waits } from './request.js'
 import type { RequestInfo } from './router.js'
@@ -56,6 +57,7 @@ export interface PipelineOptions {
   readonly faults: FaultFilter
   readonly setbacks?: Setbacks | undefined
   readonly failures?: RecentFailures | undefined
+  readonly clients?: RecentClients | undefined
   /** Absent if auditing is off. */
   readonly audit?: Audit | undefined
   /** Priority and fairness: queues the request, or rejects it with 429. */

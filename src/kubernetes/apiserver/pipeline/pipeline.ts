@@ -105,8 +105,9 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     trace?.responded(response)
     // A kubelet that is slow or down must not use up the API server's error budget.
     if (forKubelet) return response
+    if (info) options.clients?.responded({ incoming, info, user: requester }, response.type === 'cut' ? 0 : statusOf(response))
     metrics.observe(info, {
-      status: 'status' in response ? response.status : 101,
+      status: statusOf(response),
       elapsedMs: context.clock.monotonic() - started,
       waitedMs: waits.queue + waits.mutating + waits.validating,
       dryRun: query.has('dryRun'),
@@ -120,6 +121,8 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     serveAs: (user, incoming) => serve(incoming, () => user),
   }
 }
+
+const statusOf = (response: HttpResponse): number => ('status' in response ? response.status : 101)
 
 /** Returns undefined unless the request came to a component's metrics port. */
 function serveMetricsPort(options: PipelineOptions, incoming: HttpRequest): Promise<HttpResponse> | undefined {

@@ -47,6 +47,7 @@ import { type CallWebhook, createWebhookClient } from '../egress/webhook-client.
 import type { ClearStore } from '../encryption/store.js'
 import { startFlowSchemaController } from '../flowcontrol/dangling.js'
 import type { StoredKind } from '../metrics/gauges.js'
+import { RecentClients } from '../pipeline/recent-clients.js'
 import { RecentFailures } from '../pipeline/recent-failures.js'
 import type { Handler } from '../pipeline/request.js'
 import type { Outbound } from '../ports/outbound.js'
@@ -115,6 +116,7 @@ export interface Resources {
   readonly why: Handler
   readonly setbacks: Setbacks
   readonly failures: RecentFailures
+  readonly clients: RecentClients
   readonly lookup: Lookup
   /** Object counts by resource. */
   stored(): Iterable<StoredKind>
@@ -168,6 +170,7 @@ export function createResources(options: ResourcesOptions): Resources {
     why: createWhyHandler(scope, options.causes, setbacks),
     setbacks,
     failures,
+    clients: new RecentClients(options.context),
     label: (ref, labels) =>
       changeObject(scope, ref, ({ metadata }) => {
         metadata.labels = { ...metadata.labels, ...labels }

@@ -71,6 +71,8 @@ export interface KubeletConfig extends Versioned {
   readonly annotations?: Readonly<Record<string, string>>
   /** With 'sim', probes and hooks wait only briefly, and a container's default durations are short and fixed. */
   readonly skipsSimulatedWaits?: boolean
+  /** With 'sim', where the containers are recorded, so that they outlive this kubelet. */
+  readonly machineFolder?: string
   readonly standIns?: StandInsConfig
   /** Only Warning events are recorded. */
   readonly skipsNormalEvents?: boolean

@@ -29,6 +29,8 @@ import { planExec, standardOutput } from './simulated-commands.js'
 import { type ContainerPlan, type Durations, planContainer, usualDurations } from './simulated-plan.js'
 import { SimulatedWaits } from './simulated-waits.js'
 
+export { realTimeDurations, usualDurations } from './simulated-plan.js'
+
 /** The kubelet's default containerLogMaxSize. Simulated logs are not rotated. */
 const logCharsMax = 10 * 2 ** 20
 const logChunkBytes = 64 * 1024
@@ -50,6 +52,8 @@ interface Run {
   readonly createdAt: number
   readonly plan: ContainerPlan
   state: ContainerState
+  /** When it exits by itself, if it is running and does. */
+  exitsAt?: number | undefined
   timer?: Timer
   /** Ends the wait for its start. */
   startNow?: () => void
@@ -65,6 +69,28 @@ export interface SimulatedMachine {
   readonly logs: Map<string, { text: string }>
   readonly listeners: Set<(event: RuntimeEvent) => void>
   readonly waits: SimulatedWaits
+  /** Called with each change, where the machine itself cannot outlive its kubelet. restoreMachine() takes them back. */
+  record?: (sandboxId: string, change: MachineChange) => void
+}
+
+export type MachineChange =
+  | { readonly type: 'sandbox'; readonly sandbox: Sandbox }
+  | { readonly type: 'run'; readonly run: Omit<Run, 'sandbox' | 'timer' | 'startNow' | 'waiting'> }
+  | { readonly type: 'log'; readonly path: string; readonly text: string; readonly isFirst: boolean }
+  | { readonly type: 'run-removed'; readonly id: string }
+  | { readonly type: 'sandbox-removed' }
+
+/** Applies the recorded changes of one sandbox. */
+export function restoreMachine({ sandboxes, runs, logs }: SimulatedMachine, changes: readonly MachineChange[]): void {
+  const latest = changes.findLast((change) => change.type === 'sandbox')
+  if (!latest) return
+  const { sandbox } = latest
+  sandboxes.set(sandbox.id, sandbox)
+  for (const change of changes) {
+    if (change.type === 'run') runs.set(change.run.id, { ...change.run, sandbox, waiting: [] })
+    if (change.type === 'run-removed') runs.delete(change.id)
+    if (change.type === 'log') logs.set(change.path, { text: (change.isFirst ? '' : logs.get(change.path)?.text) + change.text })
+  }
 }
 
 export function createSimulatedMachine(): SimulatedMachine {
@@ -176,6 +202,8 @@ class SimulatedNode {
     this.#clock = clock
     this.#random = random
     this.#durations = durations
+    const restored = [...machine.runs.values()].filter(({ state, timer }) => state.type === 'running' && !timer)
+    for (const run of restored) if (run.exitsAt) this.#scheduleExit(run, Math.max(0, run.exitsAt - clock.now()))
   }
 
   find(id: string): Run {
@@ -198,14 +226,22 @@ class SimulatedNode {
 
   async runSandbox(config: SandboxConfig): Promise<string> {
     await this.#pause(this.#random.between(...this.#durations.sandbox), `starting pod ${config.namespace}/${config.name}`)
+    return this.#addSandbox(config).id
+  }
+
+  #addSandbox(config: SandboxConfig): Sandbox {
     const sandbox: Sandbox = { id: this.#newId(), config, createdAt: this.#clock.now(), ready: true }
     this.machine.sandboxes.set(sandbox.id, sandbox)
-    return sandbox.id
+    this.machine.record?.(sandbox.id, { type: 'sandbox', sandbox })
+    return sandbox
   }
 
   async stopSandbox(id: string): Promise<void> {
     const sandbox = this.machine.sandboxes.get(id)
-    if (sandbox) sandbox.ready = false
+    if (sandbox?.ready) {
+      sandbox.ready = false
+      this.machine.record?.(id, { type: 'sandbox', sandbox })
+    }
     await Promise.all(this.#runsIn(id).map((run) => this.#stop(run, 0)))
   }
 
@@ -213,6 +249,7 @@ class SimulatedNode {
     await Promise.all(this.#runsIn(id).map((run) => this.#stop(run, 0)))
     for (const run of this.#runsIn(id)) this.machine.runs.delete(run.id)
     this.machine.sandboxes.delete(id)
+    this.machine.record?.(id, { type: 'sandbox-removed' })
   }
 
   async createContainer(sandboxId: string, config: ContainerConfig): Promise<string> {
@@ -249,8 +286,7 @@ class SimulatedNode {
   }
 
   resume(config: SandboxConfig, containers: readonly ResumedContainer[]): RuntimeState {
-    const sandbox: Sandbox = { id: this.#newId(), config, createdAt: this.#clock.now(), ready: true }
-    this.machine.sandboxes.set(sandbox.id, sandbox)
+    const sandbox = this.#addSandbox(config)
     for (const { id, startedAt, config } of containers) {
       const plan = planContainer({ ...config, runsToCompletion: false }, this.#random, this.#durations)
       const run: Run = {
@@ -270,11 +306,17 @@ class SimulatedNode {
   }
 
   #begin(run: Run, startedAt: number): void {
+    const { runMs } = run.plan
     run.state = { type: 'running', startedAt }
+    run.exitsAt = runMs === undefined ? undefined : this.#clock.now() + runMs
     this.machine.logs.delete(run.config.logPath)
     this.writeLog(run.id, `${run.config.name} of ${run.sandbox.config.name} started`)
     this.#emit(run)
-    if (run.plan.runMs !== undefined) run.timer = this.#after(run.plan.runMs, 'the exit', run, () => this.#finish(run))
+    if (runMs !== undefined) this.#scheduleExit(run, runMs)
+  }
+
+  #scheduleExit(run: Run, inMs: number): void {
+    run.timer = this.#after(inMs, 'the exit', run, () => this.#finish(run))
   }
 
   #finish(run: Run): void {
@@ -303,9 +345,10 @@ class SimulatedNode {
     const time = `${new Date(this.#clock.now()).toISOString().slice(0, -1)}000000Z`
     const lines = text.replace(/\n$/, '').split('\n')
     const file = logs.get(run.config.logPath) ?? { text: '' }
-    const log = file.text + lines.map((line) => `${time} stdout F ${line}\n`).join('')
-    if (log.length > logCharsMax) return false
-    file.text = log
+    const added = lines.map((line) => `${time} stdout F ${line}\n`).join('')
+    if (file.text.length + added.length > logCharsMax) return false
+    this.machine.record?.(run.sandbox.id, { type: 'log', path: run.config.logPath, text: added, isFirst: file.text === '' })
+    file.text += added
     logs.set(run.config.logPath, file)
     return true
   }
@@ -317,8 +360,9 @@ class SimulatedNode {
 
   async removeContainer(id: string): Promise<void> {
     const run = this.machine.runs.get(id)
-    if (run) await this.#stop(run, 0)
-    this.machine.runs.delete(id)
+    if (!run) return
+    await this.#stop(run, 0)
+    if (this.machine.runs.delete(id)) this.machine.record?.(run.sandbox.id, { type: 'run-removed', id })
   }
 
   async *readLog(path: string, { follow, tailLines, finished, signal }: Parameters<Runtime['readLog']>[1]): AsyncGenerator<Uint8Array> {
@@ -371,6 +415,8 @@ class SimulatedNode {
   }
 
   #emit(run: Run): void {
+    const { id, config, imageId, createdAt, plan, state, exitsAt } = run
+    this.machine.record?.(run.sandbox.id, { type: 'run', run: { id, config, imageId, createdAt, plan, state, exitsAt } })
     for (const listener of this.machine.listeners) listener({ type: 'container', container: describe(run) })
   }
 

@@ -40,12 +40,7 @@ const serverEndings: Record<string, ServerEnding> = {
   'containers exit': { apply: (system) => system.control('exit'), recover: replacePod },
   'delete the pod': { apply: (system) => system.deletePod(), recover: replacePod, onSim: true },
   'kill the runtime': { apply: (system) => system.killRuntime(), recover: replacePod },
-  'kill the kubelet': {
-    apply: (system) => system.kill(system.kubelet),
-    // Simulated containers end with their kubelet.
-    recover: async (system) => system.options.runtime === 'sim' && system.replacePod(),
-    onSim: true,
-  },
+  'kill the kubelet': { apply: (system) => system.kill(system.kubelet), onSim: true },
   'kill the API server': { apply: (system) => system.kill('apiserver'), onSim: true },
   'kill the ingress': { apply: (system) => system.kill('ingress-addon') },
   'kill the store': { apply: (system) => system.kill('store-1', 'store-2', 'store-3'), onSim: true },

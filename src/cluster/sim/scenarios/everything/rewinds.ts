@@ -50,7 +50,6 @@ function resetTargetOf(sim: ScenarioContext): ResetTarget<ResetNode> {
     clock: context.clock,
     stopping: context.signal,
     nodes: { list: () => nodesOf(sim), stopOthers: async () => [], start: async () => {} },
-    endsContainersWithKubelet: false,
     isHub: false,
     restingKinds,
     hasFaults: () => false,

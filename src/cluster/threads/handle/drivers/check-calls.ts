@@ -84,7 +84,7 @@ const groups: { readonly [Name in Group]: Signatures<Cluster[Name]> } = {
     writeLog: ['rejects', 'value', 'value', container],
     finish: ['rejects', 'value', { ...namespaced, message: string }],
   },
-  clock: { now: ['throws'], advance: ['rejects', 'value', call] },
+  clock: { now: ['throws'], sleep: ['rejects', 'value', { signal }], advance: ['rejects', 'value', call] },
   nodes: {
     list: ['throws'],
     // It refuses unknown options itself.

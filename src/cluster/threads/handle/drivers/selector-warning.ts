@@ -2,7 +2,7 @@
 import { CodedError, codeOf } from '../../../../base/errors.js'
 import { isMisspelling } from '../../../../base/nearest.js'
 import type { Fault } from '../../../../faults/catalog.js'
-import type { ResourceMapper } from '../resource-mapper.js'
+import type { Connection } from '../connection.js'
 
 const lookupMs = 2_000
 
@@ -10,10 +10,15 @@ const lookupMs = 2_000
 const sparesDiscovery = (fault: Fault): boolean =>
   'mode' in fault || ('requests' in fault && Boolean(fault.requests.resource ?? fault.requests.verb))
 
-export async function checkSelectedResources(mapper: ResourceMapper, fault: Fault, active: readonly Fault[]): Promise<void> {
+export async function checkSelectedResources({ mapper, clock }: Connection, fault: Fault, active: readonly Fault[]): Promise<void> {
   if (!('requests' in fault) || !active.every(sparesDiscovery)) return
   const types = (fault.requests.resource ?? []).flatMap((text) => text.split(',')).map((one) => one.trim().split('/')[0] ?? '')
-  const signal = AbortSignal.timeout(lookupMs)
+  const late = new AbortController()
+  const timer = clock.after(lookupMs, () => late.abort())
+  await checkTypes(mapper, fault, types, late.signal).finally(() => timer.cancel())
+}
+
+async function checkTypes(mapper: Connection['mapper'], fault: Fault, types: readonly string[], signal: AbortSignal): Promise<void> {
   for (const type of types.filter((one) => !one.includes('*'))) {
     if (codeOf(await mapper.byName(type, signal).catch((error: unknown) => error)) !== 'UnknownResource') continue
     const served = await mapper.resources(signal).catch(() => [])

@@ -4,7 +4,6 @@ import { CodedError } from '../../../../base/errors.js'
 import { semanticallyEqual } from '../../../../kubernetes/api/meta/equality.js'
 import type { BarrierResult } from '../../../../kubernetes/client/barrier.js'
 import { pods } from '../../../../kubernetes/client/resources.js'
-import type { Started } from '../../lifecycle.js'
 import { createStoreWriter } from '../../store/store-writer.js'
 import { replicaNames } from '../../topology/topology.js'
 import type { Connection } from '../connection.js'
@@ -12,6 +11,7 @@ import type { InjectedFaults } from '../injected-faults.js'
 import type { Keyspace } from '../keyspace.js'
 import type { NodePool, PoolNode } from '../node-pool.js'
 import type { CallOptions } from '../options.js'
+import type { ClusterParts } from '../parts.js'
 import { hasFaults, namingBusyActors, patienceOf, restingKinds, trySettling } from '../settle.js'
 import type { Checkpoint } from '../types.js'
 import { watchUntil } from '../wait.js'
@@ -27,7 +27,7 @@ const startPatienceMs = 20_000
 type Saved = SavedWith<PoolNode>
 
 interface Parts {
-  readonly cluster: Started
+  readonly cluster: ClusterParts
   readonly connection: Connection
   readonly keyspace: Keyspace
   readonly pool: NodePool
@@ -40,13 +40,12 @@ function resetTargetOf({ cluster, connection, pool }: Parts): ResetTarget<PoolNo
     clock: connection.clock,
     stopping: connection.stopping,
     nodes: pool,
-    endsContainersWithKubelet: cluster.settings.runtime === 'sim',
     isHub: Boolean(cluster.options.federation),
     restingKinds: restingKinds(cluster),
     hasFaults: () => hasFaults(cluster),
     patienceMs: () => patienceOf(cluster),
     clockOffsetMs: () => cluster.time.offsetMs,
-    newUid: () => crypto.randomUUID(),
+    newUid: cluster.newUid,
     onRestored: () => connection.mapper.invalidate(),
     untilPod: (namespace, name, check, signal) => watchUntil(connection, { resource: pods, name, namespace }, signal, check),
   }

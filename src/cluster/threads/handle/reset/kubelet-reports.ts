@@ -27,14 +27,13 @@ export async function askKubelets<Node extends ResetNode>(
   const used = new Set(pods.map(({ spec }) => spec.nodeName))
   // A fault of the checkpoint could keep a kubelet from responding.
   const nodes = cluster.hasFaults() ? [] : cluster.nodes.list().filter(({ name, running }) => running && used.has(name))
-  const withoutKubelet = cluster.endsContainersWithKubelet ? { running: [], isHeld: false } : undefined
   const byNode = new Map<string, ResetReport>()
   async function ask(node: string): Promise<void> {
     const name = `kubelet-${node}`
     const call = supervisor.incarnation(name)?.isReady
       ? context.actor<KubeletProtocol>(name).call('resetReport', {}, { signal })
       : undefined
-    const report = (await call?.catch(() => undefined)) ?? withoutKubelet
+    const report = await call?.catch(() => undefined)
     if (report) byNode.set(node, report)
   }
   await Promise.all(nodes.map(({ name }) => ask(name)))

@@ -25,8 +25,6 @@ export interface ResetTarget<Node extends ResetNode> {
     stopOthers(wanted: readonly Node[]): Promise<string[]>
     start(node: Node): Promise<unknown>
   }
-  /** Whether containers end with their kubelet, as simulated ones do on threads. */
-  readonly endsContainersWithKubelet: boolean
   /** Whether the cluster is a federation's hub, whose objects follow its member clusters. */
   readonly isHub: boolean
   /** An actor is at rest when it has no pending task of these kinds. */

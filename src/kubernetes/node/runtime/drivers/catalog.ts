@@ -9,10 +9,11 @@ export interface RuntimeChoice {
   readonly directory: string
   readonly socket?: string
   readonly skipsSimulatedWaits?: boolean
+  readonly machineFolder?: string
 }
 
 export async function openRuntime(
-  { runtime, node, directory, socket, skipsSimulatedWaits = false }: RuntimeChoice,
+  { runtime, node, directory, socket, skipsSimulatedWaits = false, machineFolder }: RuntimeChoice,
   { clock, random }: { readonly clock: Clock; readonly random: Random },
 ): Promise<Runtime> {
   switch (runtime) {
@@ -23,6 +24,7 @@ export async function openRuntime(
         clock,
         random: random.fork('runtime'),
         node,
+        ...(machineFolder && { machine: (await import('./simulated-files.js')).openMachine(machineFolder) }),
         durations: skipsSimulatedWaits ? briefDurations : realTimeDurations,
       })
     }

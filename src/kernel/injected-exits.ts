@@ -1,11 +1,11 @@
 /** Decides whether an injected fault explains an actor's exit. Any other crash is a bug or a real failure of the machine. */
-import type { FaultSpec } from '../faults.js'
-import type { ExitReason } from '../host.js'
+import type { FaultSpec } from './faults.js'
+import type { ExitReason } from './host.js'
 
 export interface InjectionTarget {
   readonly name: string
   readonly incarnation: object
-  /** Undefined for a process, and before the launch. */
+  /** Undefined for a process, before the launch, and in the simulator. */
   readonly worker: object | undefined
 }
 
