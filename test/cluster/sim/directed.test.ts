@@ -170,7 +170,10 @@ t.test('a whole cluster has thousands of valid points, ordered with one of each 
 
 t.test('invalid scenarios, targets and points are rejected', async (t) => {
   const supported = scenarios.filter((one) => one.directed).map(({ name }) => `"${name}"`)
-  await t.rejects(directed('crashes'), { code: 'InvalidOption', message: `use ${supported.join(', ')} or a scenario file` })
+  await t.rejects(directed('crashes'), {
+    code: 'InvalidOption',
+    message: `use ${supported.join(', ')} or a module that exports \`scenario\``,
+  })
   await t.rejects(directed(inTwoSteps(true), { targets: ['nobody'] }), { code: 'InvalidOption', message: /"nobody".*shopkeeper/ })
   await t.rejects(simulate(inTwoSteps(true), { strategy: 'directed:999' }), { code: 'InvalidOption' })
   for (const [scenario, message] of [

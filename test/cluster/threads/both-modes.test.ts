@@ -71,7 +71,9 @@ test('a wait for a state that has passed ends at once', async (t) => {
     await t.rejects(cluster.waitFor(`pod/${metadata.name}`, condition, never), passed)
     await t.rejects(cluster.waitFor('pods', condition, { ...never, labelSelector: 'job-name=quick' }), passed)
   }
-  await t.rejects(cluster.waitFor('job/quick', 'Failed', never), { message: 'Job quick has already finished as Complete' })
+  await t.rejects(cluster.waitFor('job/quick', 'Failed', never), {
+    message: 'Job quick has already finished as Complete, so it cannot become Failed',
+  })
   await t.rejects(
     cluster.waitFor('job/quick', () => false, { timeoutMs: 500 }),
     { message: /timed out.*\nJob quick has already finished/ },
