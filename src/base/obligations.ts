@@ -52,6 +52,8 @@ export interface Obligation extends Partial<Topic> {
   readonly unmet: string
   /** The run may pass without it. */
   readonly optional?: boolean
+  /** @internal In a search, no other run makes up for it. */
+  readonly inEveryRun?: boolean
 }
 
 /** What one of Troupe's filters left out or excused. docs/reference/filters.md lists them. */
@@ -88,7 +90,10 @@ export interface Decision extends Assessment {
 /** Something that could not be injected or observed. It prevents a pass. */
 export const unmeasured = (unmet: string, topic?: Topic): Obligation => ({ ...topic, measured: 0, unmet })
 
-/** Reports such a thing while a run goes on. */
+/** The same, for what may be the very bug that a search is for, such as a deadlock. It also prevents the pass of the search. */
+export const suspected = (unmet: string): Obligation => ({ ...unmeasured(unmet), inEveryRun: true })
+
+/** Reports what could not be injected or observed while a run goes on. */
 export type OnUnchecked = (reason: string, topic?: Topic) => void
 
 /** Something that the run was not asked to check. It is listed, and does not prevent a pass. */

@@ -121,6 +121,26 @@ t.test('no error is lost', async (t) => {
   t.throws(() => runs[0].value.cluster.client.list('pods'), { code: 'NotRunning' })
 })
 
+t.test('nor is the error of code that the test does not await', async (t) => {
+  const helper = async (cluster) => {
+    await cluster.apply(configMap('a'))
+    await cluster.clock.sleep('2s')
+    await cluster.waitFor('cm/none', 'exists', { timeoutMs: 500 })
+  }
+  t.match(await failureOf(small, (cluster) => void helper(cluster)), { code: 'SeedFailed', cause: { code: 'WaitTimeout' } })
+  const late = (cluster) => void cluster.clock.sleep('5s').then(() => assert.fail('late'))
+  t.match(await failureOf(small, late), { code: 'SeedFailed', cause: { message: 'late' } })
+  const endless = async (cluster) => {
+    for (;;) await cluster.clock.sleep('7s')
+  }
+  t.match(await failureOf(small, (cluster) => void endless(cluster)), {
+    code: 'Inconclusive',
+    message: 'still calling cluster.clock.sleep()',
+  })
+  const raced = await simulateCluster(small, (cluster) => Promise.race([cluster.apply(configMap('a')), cluster.clock.sleep('1h')]))
+  t.match(raced.notChecked.join(), 'what would follow a cluster.clock.sleep()')
+})
+
 t.test('a fault that hits nothing fails the test, unless it is optional', async (t) => {
   const fault = { type: 'api-error', code: 500, requests: { resource: 'secrets', verb: 'create' } }
   const healing = async ({ chaos }) => chaos.heal((await chaos.inject(fault)).id)
@@ -217,6 +237,33 @@ t.test("a controller's bug, real timer or idleness is no pass", async (t) => {
     ),
     { code: 'Inconclusive', message: 'never completed' },
   )
+})
+
+t.test("a controller's reaction to the last write counts, in every seed", async (t) => {
+  expectCrash(/^mine crashed/)
+  const onLast = (reconcile) => controllerOf(async (_, { name }) => (name === 'last' ? reconcile() : undefined))
+  const test = (cluster) => touch(cluster).then(() => cluster.apply(configMap('last')))
+  const delayed = async (cluster) => {
+    await cluster.chaos.inject({ type: 'pause', actors: ['mine'], optional: true })
+    await cluster.apply(configMap('last'))
+  }
+  const throwing = onLast(() => undefined.x)
+  for (const body of [test, delayed]) t.match(await failureOf(throwing, body), { code: 'SeedFailed', message: 'mine crashed' })
+  const { runs } = await simulateCluster({ ...small, seeds: 2 }, (cluster) => cluster.client.get('namespace/default'))
+  const inSecondSeed = async (cluster) => {
+    await touch(cluster)
+    const { metadata } = await cluster.client.get('namespace/default')
+    if (metadata.uid === runs[1].value.metadata.uid) await cluster.apply(configMap('last'))
+  }
+  const blocking = { ...onLast(() => new Promise(() => {})), seeds: 2 }
+  t.match(await failureOf(blocking, inSecondSeed), { code: 'Inconclusive', message: /^Seed 2 .*"mine" is blocked.*TROUPE_SEED=2/s })
+  const begin = () => {
+    const open = []
+    const observe = ({ object }) => void (object.metadata.name === 'last' && open.push({ objects: ['last'], message: 'unanswered' }))
+    return { observe, pending: () => open }
+  }
+  const pending = { ...small, seeds: 2, invariants: [{ name: 'Answered', begin }] }
+  t.match(await failureOf(pending, inSecondSeed), { code: 'Inconclusive', message: /^Seed 2 .*"Answered" was still pending/s })
 })
 
 t.test("the built-in invariants find a controller's hot loop, but not the test's", async (t) => {

@@ -1,6 +1,6 @@
 /** The end of a run with a user's controllers: waits for their retries, and reports those that did not work. */
 import { sleep } from '../../base/clock.js'
-import { type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
+import { type Obligation, outOfScope, suspected, unmeasured } from '../../base/obligations.js'
 import type { ControllerProgress } from './own-controller.js'
 import type { ScenarioContext } from './scenario-context.js'
 import type { ScenarioOptions } from './scenarios/scenario.js'
@@ -30,7 +30,7 @@ export async function awaitControllers(sim: ScenarioContext, names: readonly str
       if (progress?.reconciles !== reconciles) sinceMs = clock.monotonic()
     }
     if (progress?.current !== undefined && clock.monotonic() - sinceMs > blockedMs)
-      reporter.unchecked(`Controller "${name}" is blocked: the reconcile of ${progress.current} has not returned`)
+      reporter.measured(suspected(`Controller "${name}" is blocked: the reconcile of ${progress.current} has not returned`))
   }
 }
 
@@ -40,7 +40,7 @@ export async function reportControllers(sim: ScenarioContext, names: readonly st
     reporter.measured(progress ? mustHaveWorked(name, progress) : unmeasured(`Controller "${name}" was not running at the end`))
     const [invalidKey] = Object.entries(progress?.sentInvalid ?? {}).find(([, isInvalid]) => isInvalid) ?? []
     if (invalidKey !== undefined)
-      reporter.measured(unmeasured(`Controller "${name}" sends an invalid request: ${invalidKey} ${progress?.unfinished[invalidKey]}`))
+      reporter.measured(suspected(`Controller "${name}" sends an invalid request: ${invalidKey} ${progress?.unfinished[invalidKey]}`))
     for (const text of progress?.warnings ?? []) sim.warn(`Controller "${name}": ${text}`)
     for (const [key, state] of Object.entries(progress?.unfinished ?? {}).slice(0, keysMax)) {
       sim.warn(`Controller "${name}": the reconcile of ${key} ${state}`)

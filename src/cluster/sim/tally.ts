@@ -20,7 +20,7 @@ export interface RunEnd {
 export interface RunAssessment extends Assessment {
   /** The part of `notChecked` that prevents a pass. */
   readonly unchecked?: readonly string[]
-  /** @internal The part of `unchecked` about code outside the simulator's control. No other run of a search makes up for it. */
+  /** @internal The part of `unchecked` that no other run of a search makes up for, such as a real timer or a blocked controller. */
   readonly escapes?: readonly string[]
   /** @internal Obligations that any run of a search can meet. The search adds up the measurements of those with the same `unmet`. */
   readonly goals?: readonly Obligation[]
@@ -30,7 +30,8 @@ export interface RunAssessment extends Assessment {
 export function assessRun(failure: string | undefined, obligations: readonly Obligation[]): RunAssessment {
   const { reasons: _, ...assessment } = decide(failure === undefined ? [] : [failure], obligations)
   const unchecked = decide([], obligations).reasons
-  const escapes = [...new Set(obligations.filter(({ kind }) => kind === 'escape').map(({ unmet }) => unmet))]
+  const lasting = obligations.filter(({ kind, inEveryRun }) => inEveryRun || kind === 'escape')
+  const escapes = [...new Set(lasting.map(({ unmet }) => unmet))]
   return {
     ...assessment,
     ...(unchecked.length > 0 && { unchecked }),

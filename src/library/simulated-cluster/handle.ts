@@ -1,4 +1,5 @@
 /** Builds the `cluster` of a simulation, from the same code as on threads. */
+
 import { CodedError } from '../../base/errors.js'
 import type { ScenarioContext } from '../../cluster/sim/scenario-context.js'
 import { factsOf, methodPaths } from '../../cluster/threads/control/methods.js'
@@ -6,6 +7,7 @@ import { withCheckedCalls } from '../../cluster/threads/handle/drivers/check-cal
 import type { Unstructured } from '../../cluster/threads/handle/kinds.js'
 import { ClusterMask } from '../../cluster/threads/handle/masked-calls.js'
 import { actorMembers, type Life } from '../../cluster/threads/handle/members.js'
+import { splitMethodPath } from '../../cluster/threads/handle/method-path.js'
 import type { ClusterParts } from '../../cluster/threads/handle/parts.js'
 import { createTestApi, type MachineApi } from '../../cluster/threads/handle/test-api.js'
 import { untilReady } from '../../cluster/threads/readiness.js'
@@ -41,7 +43,7 @@ const absence = (member: string, reason: string): CodedError =>
 /** Returns the owner, with a method that fails at each of the paths that cannot exist. */
 function withRefusals<Owner>(owner: object): Owner {
   for (const path of methodPaths) {
-    const [name = '', group] = path.split('.').reverse()
+    const [name, group] = splitMethodPath(path)
     const reason = absentMethods[path] ?? absentMethods[group ?? '']
     if (!reason) continue
     const refuse = (): never => {

@@ -1,5 +1,5 @@
 /** Checks the invariants on every commit of a test's store. */
-import { outOfScope } from '../../base/obligations.js'
+import { outOfScope, suspected } from '../../base/obligations.js'
 import { type CountedInvariant, countEvaluations } from '../../cluster/sim/own-invariant.js'
 import type { ScenarioContext } from '../../cluster/sim/scenario-context.js'
 import { mustHold, type ScenarioReporter } from '../../cluster/sim/scenarios/scenario.js'
@@ -71,8 +71,7 @@ export class TestInvariants {
     measured(outOfScope('that workloads converge and deletions finish, unless the test waits for it'))
     for (const obligation of this.#own.flatMap((one) => one.obligations())) measured(obligation)
     const own = this.#monitor.pending().filter(({ invariant }) => this.#own.some(({ name }) => name === invariant))
-    for (const { invariant, message } of own)
-      measured({ measured: 0, unmet: `Invariant "${invariant}" was still pending at the end: ${message}` })
+    for (const { invariant, message } of own) measured(suspected(`Invariant "${invariant}" was still pending at the end: ${message}`))
   }
 
   #invariants(): Invariant[] {

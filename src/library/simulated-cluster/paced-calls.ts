@@ -1,7 +1,12 @@
 /** Puts the calls of a simulated cluster's handle behind the time gate. */
+
+import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
+import { type Obligation, outOfScope, suspected } from '../../base/obligations.js'
+import { nextTurn } from '../../base/platform/event-loop.js'
 import type { Enter } from '../../cluster/sim/own-actor.js'
 import { methodPaths } from '../../cluster/threads/control/methods.js'
+import { splitMethodPath } from '../../cluster/threads/handle/method-path.js'
 import type { Cluster } from '../../cluster/threads/types.js'
 import { disorderError } from './disorder.js'
 import type { TimeGate } from './time-gate.js'
@@ -12,6 +17,16 @@ type Method = (...args: unknown[]) => unknown
 const methodsOfResult: Readonly<Record<string, readonly string[]>> = {
   'chaos.inject': ['hits'],
   'chaos.monitor': ['unconverged', 'awaitProbation', 'declareIdle'],
+}
+
+/** The virtual time for which code that the test has not awaited may go on. */
+const graceMs = 60_000
+
+function settledWithin(clock: Clock, ms: number, work: Promise<unknown>): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = clock.after(Math.max(0, ms), resolve)
+    work.then(() => resolve(timer.cancel()))
+  })
 }
 
 interface Hooks {
@@ -25,8 +40,8 @@ interface Hooks {
 export class PacedCalls {
   readonly #gate: TimeGate
   readonly #hooks: Hooks
-  /** The calls in progress that have a result to check, which a stream's next item and a sleep do not. */
-  readonly #unfinished = new Set<Promise<unknown>>()
+  /** The calls in progress, each with its method. A stream's next item is left out, because it may never come. */
+  readonly #unfinished = new Map<Promise<unknown>, string>()
   #hasEnded = false
 
   constructor(gate: TimeGate, hooks: Hooks) {
@@ -37,16 +52,35 @@ export class PacedCalls {
   /** Replaces the cluster's methods, in place. */
   pace(cluster: Cluster): Cluster {
     for (const path of methodPaths) {
-      const [name = '', group] = path.split('.').reverse()
+      const [name, group] = splitMethodPath(path)
       this.#paceMethod(group ? Reflect.get(cluster, group) : cluster, name, path)
     }
     return Object.assign(cluster, { events: this.#pacedIterable(cluster.events, 'events'), [Symbol.asyncDispose]: () => cluster.stop() })
   }
 
-  /** Waits for the calls that the test has not awaited, so that their errors are not lost. */
-  async finish(): Promise<void> {
+  /** Waits for the calls that the test has not awaited, and for those that follow them, so that no error is lost. Returns what it left. */
+  async finish(clock: Clock): Promise<Obligation[]> {
     this.#checkOrder('ended')
-    await this.#gate.during(Promise.allSettled(this.#unfinished))
+    const begunByTest = new Set(this.#unfinished.keys())
+    const deadline = clock.monotonic() + graceMs
+    do await this.#gate.during(this.#gate.asTroupe(() => this.#awaitUnfinished(clock, deadline)))
+    while (this.#unfinished.size > 0 && clock.monotonic() < deadline)
+    const after = `${graceMs / 1000} s after the test had returned`
+    return [...this.#unfinished].map(([call, path]) =>
+      begunByTest.has(call)
+        ? outOfScope(`what would follow a cluster.${path}() that was still in progress ${after}`)
+        : suspected(`The test's code was still calling cluster.${path}() ${after}. Await that code, or end its loop.`),
+    )
+  }
+
+  /** Only a sleep is given up at the deadline, because it may be the loser of a race. */
+  async #awaitUnfinished(clock: Clock, deadline: number): Promise<void> {
+    const calls = [...this.#unfinished.keys()]
+    const withResult = calls.filter((call) => this.#unfinished.get(call) !== 'clock.sleep')
+    await Promise.allSettled(withResult)
+    if (withResult.length < calls.length) await settledWithin(clock, deadline - clock.monotonic(), Promise.allSettled(calls))
+    // The code that awaits these calls makes its next ones, and Node reports a rejection as unhandled, before the next turn.
+    await new Promise<void>(nextTurn)
   }
 
   /** Refuses further calls, which would never return. */
@@ -68,19 +102,19 @@ export class PacedCalls {
   readonly #asPartOfTest = (argument: unknown): unknown =>
     typeof argument === 'function' ? (...args: unknown[]) => this.#hooks.enter(() => argument(...args)) : argument
 
-  #call(path: string, call: () => unknown, isAwaitedAtEnd = path !== 'clock.sleep'): unknown {
+  #call(path: string, call: () => unknown, isAwaitedAtEnd = true): unknown {
     if (this.#hasEnded) throw new CodedError('NotRunning', `Cannot call cluster.${path}(): its simulation has ended`)
     this.#checkOrder(`called cluster.${path}()`)
     this.#hooks.onCall(path)
     const result = this.#gate.asTroupe(call)
     if (!(result instanceof Promise)) return Symbol.asyncIterator in Object(result) ? this.#pacedStream(result, path) : result
-    if (isAwaitedAtEnd) this.#awaitAtEnd(result)
+    if (isAwaitedAtEnd) this.#awaitAtEnd(result, path)
     return this.#gate.during(result.then((value) => this.#withPacedMethods(value, path)))
   }
 
-  #awaitAtEnd(call: Promise<unknown>): void {
+  #awaitAtEnd(call: Promise<unknown>, path: string): void {
     const forget = (): boolean => this.#unfinished.delete(call)
-    this.#unfinished.add(call)
+    this.#unfinished.set(call, path)
     call.then(forget, forget)
   }
 
@@ -95,7 +129,7 @@ export class PacedCalls {
     if (next) return this.#pacedIterator(stream as AsyncIterator<unknown>, path)
     const paced = this.#pacedIterable(stream as AsyncIterable<unknown>, path)
     if (!result) return paced
-    this.#awaitAtEnd(result)
+    this.#awaitAtEnd(result, path)
     const ended = this.#gate.during(result)
     ended.catch(() => {})
     return { ...paced, result: ended }

@@ -36,6 +36,7 @@ export async function runSeeds<Value>(options: SimulateClusterOptions, test: Clu
     const { result } = finished
     if (result.outcome === 'failed') throw await failureOf(finished, runSeed, replayed ? undefined : `run ${index + 1} of ${seeds}`)
     if (index === 0) mustBeSame(result, (await runSeed(result.seed)).result)
+    if (result.escapes) throw doubtOf(finished)
     tally.add('seeds', result)
     runs.push({ ...result, value: result.value as Value })
   }
@@ -59,6 +60,13 @@ async function prepare(options: SimulateClusterOptions, test: ClusterTest<unknow
     if (signal?.aborted) throw new CodedError('Aborted', 'Cannot simulate a cluster: aborted', { cause: signal.reason })
     return { result, run: defined(latest, 'a run has begun') }
   }
+}
+
+function doubtOf({ result, run }: Finished): CodedError {
+  const { seed, hash, notChecked, unchecked = notChecked } = result
+  const lines = [`Seed ${seed} is inconclusive:`, ...unchecked.map((line) => `  ${line}`)]
+  const text = [...lines, `To replay it, run the test again with TROUPE_SEED=${seed}`].join('\n')
+  return new CodedError('Inconclusive', withoutWorkflowCommands(run.secrets.mask(text)), { details: { seed, hash } })
 }
 
 const differs = (one: RunResult, other: RunResult): boolean => one.hash !== other.hash || one.outcome !== other.outcome

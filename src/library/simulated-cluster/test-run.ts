@@ -1,9 +1,8 @@
 /** One run of a test: it opens the handle, calls the test, and decides whether that has passed. */
 import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { nextTurn } from '../../base/platform/event-loop.js'
 import { programmingErrorOf } from '../../base/programming-error.js'
-import { reportControllers } from '../../cluster/sim/own-progress.js'
+import { awaitControllers, reportControllers } from '../../cluster/sim/own-progress.js'
 import type { ScenarioContext } from '../../cluster/sim/scenario-context.js'
 import type { ScenarioOptions } from '../../cluster/sim/scenarios/scenario.js'
 import { createEventStream } from '../../cluster/threads/handle/event-stream.js'
@@ -15,6 +14,7 @@ import type { ClusterParts } from '../../cluster/threads/handle/parts.js'
 import type { Cluster, ClusterEvent } from '../../cluster/threads/types.js'
 import { noProgramRan } from '../../faults/coverage.js'
 import { SecretValues } from '../../faults/verdicts/secrets.js'
+import { barrier } from '../../kubernetes/client/barrier.js'
 import { type Owner, orderlyScope } from './disorder.js'
 import { openHandle } from './handle.js'
 import { TestInvariants } from './invariants.js'
@@ -34,6 +34,9 @@ export interface Test extends Pick<Prepared, 'settings' | 'environment'> {
 /** No time passes between the test's calls, so it may wait for a file there. PacedCalls sees to it that none is in progress. */
 const theTest: Owner = { name: 'The test', timerAdvice: 'Use cluster.clock.sleep().', harmless: ['node:fs', 'setImmediate()'] }
 const writingCall = /^(apply|delete|client\.(create|update|patch|delete|raw)|pods\.\w+|nodes\.(add|stop|start|remove))$/
+
+/** Longer than the longest restart of an actor. */
+const patienceMs = 15_000
 
 const idleError = (): CodedError =>
   new CodedError(
@@ -85,6 +88,7 @@ export class TestRun {
     cluster.reset = (...args) => invariants.aroundReset(() => reset(...args))
     try {
       await this.#testUnderFaults({ sim, parts, gate, cluster, invariants }, scenarioOptions)
+      await Promise.race([this.#failed, this.#awaitControllers(sim, cluster, scenarioOptions)])
       invariants.finish(scenarioOptions.reporter)
       await this.#reportRest(sim, scenarioOptions)
       if (this.failure) throw this.failure.error
@@ -102,12 +106,12 @@ export class TestRun {
     const plan = scenarioOptions.plan ?? (faultsMs === undefined ? undefined : drawPlan(sim, scenarioOptions, faultsMs))
     let isTesting = true
     const faults = plan && runBeside(sim, parts, plan, scenarioOptions, () => isTesting).catch(this.fail)
-    scenarioOptions.reporter.returned(await this.#callTest(running))
+    scenarioOptions.reporter.returned(await this.#callTest(running, scenarioOptions))
     isTesting = false
     await Promise.race([this.#failed, faults])
   }
 
-  async #callTest({ sim, gate, cluster, invariants }: Running): Promise<unknown> {
+  async #callTest({ sim, gate, cluster, invariants }: Running, { reporter }: ScenarioOptions): Promise<unknown> {
     const { signal } = sim.context
     const enter = orderlyScope(theTest, this.fail)(signal, this.fail)
     const onCall = (path: string): void => (writingCall.test(path) ? invariants.testWrote() : undefined)
@@ -115,9 +119,7 @@ export class TestRun {
     const faults = new FaultHits()
     const call = async (): Promise<unknown> => {
       const value = await this.#test.body(cluster)
-      await calls.finish()
-      // Node reports a rejection as unhandled only before the next turn.
-      await gate.during(gate.asTroupe(() => new Promise<void>(nextTurn)))
+      for (const left of await calls.finish(sim.context.clock)) reporter.measured(left)
       return value
     }
     cluster.chaos.inject = faults.track(cluster.chaos.inject)
@@ -130,6 +132,16 @@ export class TestRun {
     const value = await Promise.race([this.#failed, enter(call)]).finally(() => gate.open())
     await faults.check()
     return value
+  }
+
+  /** The user's controllers get to react to the test's last write, without the faults that it has left. */
+  async #awaitControllers(sim: ScenarioContext, cluster: Cluster, scenarioOptions: ScenarioOptions): Promise<void> {
+    const names = Object.keys(this.#test.options.controllers ?? {})
+    if (names.length === 0) return
+    const { context, supervisor } = sim
+    if (this.state === 'running') await cluster.chaos.healAll()
+    await barrier({ context, supervisor, clock: context.clock }, { kinds: ['cache', 'work'], patienceMs, signal: context.signal })
+    await awaitControllers(sim, names, scenarioOptions)
   }
 
   async #reportRest(sim: ScenarioContext, scenarioOptions: ScenarioOptions): Promise<void> {

@@ -1,7 +1,9 @@
 /** Turns the fields of a request into a call of a Cluster's method. */
+
 import { CodedError } from '../../../base/errors.js'
 import { isRecord } from '../../../base/records.js'
 import { type WarningListener, warningListener } from '../handle/drivers/api-warnings.js'
+import { splitMethodPath } from '../handle/method-path.js'
 import type { Cluster } from '../types.js'
 import { factsOf, type Method, methods, optionsOf, takesOption, textFields, wrappedFields } from './methods.js'
 import type { Fields } from './wire.js'
@@ -18,7 +20,7 @@ export function invoke(cluster: Cluster, name: string, fields: Fields, signal?: 
   for (const field of Object.keys(options))
     if (!valid.includes(field)) throw invalidCall(name, `unknown field "${field}"; valid fields: ${valid.join(', ') || 'none'}`)
   if (takesOption(name as Method, 'signal')) options['signal'] = signal
-  const [method = '', group] = name.split('.').reverse()
+  const [method, group] = splitMethodPath(name)
   const args = names.map((field) => argumentOf(name, field, fields[field] ?? undefined))
   return (group ? Reflect.get(cluster, group) : cluster)[method](...args, { ...options, [warningListener]: onWarning })
 }

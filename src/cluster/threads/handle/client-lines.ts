@@ -1,17 +1,22 @@
 /** What the user's own clients watch and have last requested, as lines of a report. */
+import { CodedError } from '../../../base/errors.js'
 import { grouped } from '../../../base/lists.js'
+import type { Address } from '../../../kernel/address.js'
 import { formatGroupResource } from '../../../kubernetes/api/meta/status.js'
 import type { ApiServerProtocol, ClientActivity } from '../../../kubernetes/apiserver/protocol.js'
-import { resourceType } from '../../../kubernetes/client/resources.js'
+import { customResourceDefinitions } from '../../../kubernetes/client/resources.js'
 import { type Connection, unlessMissing } from './connection.js'
 import type { Unstructured } from './kinds.js'
 
-const definitions = resourceType('apiextensions.k8s.io/v1', 'customresourcedefinitions', 'CustomResourceDefinition', false)
 const requestsMax = 5
 
+const apiServers = ({ context }: Connection): Address[] => context.running().filter(({ role }) => role === 'apiserver')
+
 /** Rejects if an API server does not respond, because a client may use only that one. */
-export async function readClients({ context }: Connection, signal: AbortSignal): Promise<ClientActivity[]> {
-  const servers = context.running().filter(({ role }) => role === 'apiserver')
+export async function readClients(connection: Connection, signal: AbortSignal): Promise<ClientActivity[]> {
+  const { context } = connection
+  const servers = apiServers(connection)
+  if (servers.length === 0) throw new CodedError('NotRunning', 'no API server is running')
   const lists = await Promise.all(servers.map(({ name }) => context.actor<ApiServerProtocol>(name).call('recentClients', {}, { signal })))
   return [...grouped(lists.flat(), ({ name }) => name)].map(([name, parts]) => ({
     name,
@@ -38,6 +43,7 @@ export async function unwatchedLines(
   const { resource } = await connection.mapper.target(object, undefined, signal)
   const name = formatGroupResource(resource)
   if (!resource.group.includes('.') || clients.some(({ watches }) => watches.some((watch) => watch.resource === name))) return []
-  const isCustom = await connection.client.get(definitions, name, { signal }).catch(unlessMissing)
-  return isCustom ? [`No client watches ${name}`] : []
+  const isCustom = await connection.client.get(customResourceDefinitions, name, { signal }).catch(unlessMissing)
+  const hasRestarted = apiServers(connection).some(({ incarnation }) => incarnation > 1)
+  return isCustom ? [`No client watches ${name}${hasRestarted ? ", or it has not reconnected since the API server's restart" : ''}`] : []
 }

@@ -11,6 +11,7 @@ import { replicaNames } from '../topology/topology.js'
 import type { Cluster } from '../types.js'
 import type { ClusterChaos } from './chaos.js'
 import { Connection } from './connection.js'
+import { splitMethodPath } from './method-path.js'
 import type { ClusterParts } from './parts.js'
 import { SecretWatch } from './secret-watch.js'
 
@@ -61,7 +62,7 @@ export class ClusterMask {
     chaos.run = (...args) => this.#maskRun(run, ...args)
     chaos.monitor = async (...args) => this.#maskMonitor(await monitor(...args))
     for (const path of maskedMethods) {
-      const [name = '', group] = path.split('.').reverse()
+      const [name, group] = splitMethodPath(path)
       const owner: object = group ? Reflect.get(cluster, group) : cluster
       Reflect.set(owner, name, this.#withMaskedErrors(Reflect.get(owner, name).bind(owner)))
     }

@@ -7,6 +7,7 @@ import type { ManifestSource } from '../../config/manifest-source.js'
 import { type Method, methods } from '../control/methods.js'
 import { type Description, type Fields, notRemote, resultOf } from '../control/wire.js'
 import { type MethodName, withCheckedCalls, withCheckedTestApi } from '../handle/drivers/check-calls.js'
+import { splitMethodPath } from '../handle/method-path.js'
 import type { CallOptions } from '../handle/options.js'
 import type { Cluster } from '../types.js'
 import { requestOf } from './arguments.js'
@@ -41,7 +42,7 @@ export function remoteCluster(session: SessionClient, description: Description, 
     [Symbol.asyncDispose]: () => cluster.stop(),
   }
   for (const [path, method] of Object.entries(implemented)) {
-    const [name = '', group] = path.split('.').reverse()
+    const [name, group] = splitMethodPath(path)
     Object.assign(group ? Object((members[group] ??= {})) : members, { [name]: method })
   }
   const cluster = withCheckedCalls(withCheckedTestApi(members as unknown as Cluster))

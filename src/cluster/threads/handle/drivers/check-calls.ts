@@ -20,6 +20,7 @@ import {
 import { stopGraceRange } from '../../../config/cluster-options.js'
 import type { Cluster } from '../../types.js'
 import type { JournalQuery } from '../journal.js'
+import { splitMethodPath } from '../method-path.js'
 import type { TestApi } from '../types.js'
 
 /** Also as text, which is how it comes from an environment variable. */
@@ -156,7 +157,7 @@ export type MethodName =
 
 /** The option names of a method's argument. Undefined if the method checks that argument itself. */
 export function optionNamesOf(method: MethodName, argument: number): string[] | undefined {
-  const [name = '', group] = method.split('.').reverse()
+  const [name, group] = splitMethodPath(method)
   const options = Reflect.get(group ? groups[group as Group] : { ...testMethods, ...otherMethods }, name)[argument + 1]
   return options === 'value' ? undefined : Object.keys(options ?? {})
 }
