@@ -8,6 +8,7 @@ import { compareCharts } from './charts/part.js'
 import { compare, type Score } from './compare.js'
 import { startPlanes } from './controllers/planes.js'
 import { compareControllers, namesOf, sequenceNamed } from './controllers/sequences.js'
+import { compareGitOps } from './gitops/part.js'
 import { runPods } from './pods/part.js'
 import { caseNamed, casesOf } from './seeded/cases.js'
 import { knownReasonOf } from './seeded/known.js'
@@ -29,7 +30,7 @@ const allParts = ['recorded', 'mutations', 'sequences', 'controllers', 'pods']
 /** These parts wait for running components, whose results can vary. */
 const liveParts = ['controllers', 'pods']
 /** These parts run alone, with their own options, and need no Kubernetes binaries. */
-const separateParts = new Map(Object.entries({ charts: compareCharts, x509: compareX509 }))
+const separateParts = new Map(Object.entries({ charts: compareCharts, gitops: compareGitOps, x509: compareX509 }))
 
 function parseOptions() {
   const { values, positionals } = parseArgs({
