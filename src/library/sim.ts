@@ -226,6 +226,7 @@ export async function checkManifests(source: ManifestSource, options: CheckManif
     shrink: boolean,
     namespace: string,
     kubernetesVersion: string,
+    kubeApiServer: anyObject,
     failOn: strings,
     exclude: strings,
     chart: string,

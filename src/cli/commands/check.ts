@@ -10,9 +10,11 @@ import { SecretValues } from '../../faults/verdicts/secrets.js'
 import { type CheckManifestsOptions, checkManifestSource } from '../../finders/manifests/drivers/manifest-check.js'
 import { type Caller, chartsIn } from '../../finders/manifests/drivers/manifest-input.js'
 import { manifestReportText } from '../../finders/manifests/report/text.js'
+import { apiServerFlags } from '../../finders/manifests/served-apis.js'
 import type { Manifest, ManifestFinding, ManifestResult } from '../../finders/manifests/types.js'
 import { readTextStream } from '../../kubernetes/client/drivers/user-file.js'
 import { invalidManifest } from '../../kubernetes/client/manifest-objects.js'
+import { splitArguments } from '../../kubernetes/flags/parse.js'
 import { printable } from '../../kubernetes/why/format.js'
 import { exitCodeByOutcome } from '../exit-codes.js'
 import { print } from '../output.js'
@@ -23,6 +25,7 @@ interface ManifestFlags extends CheckManifestsOptions, ReportFlags {
   readonly upgradeTo?: readonly string[]
   readonly accepted?: string
   readonly json?: boolean
+  readonly kubeApiserverArg?: readonly string[]
 }
 
 const pathsOf = ({ manifests = [], upgradeTo = [] }: ManifestFlags): string[] => [...manifests, ...upgradeTo]
@@ -61,7 +64,7 @@ async function run(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): 
   try {
     const checking = checkManifestSource(
       flags.manifests ?? [],
-      { ...flags, signal, onProgress: showProgress },
+      { ...flags, kubeApiServer: splitArguments(apiServerFlags, flags.kubeApiserverArg ?? []), signal, onProgress: showProgress },
       { read, nameOf: flagOf, loadRecorder },
       secrets,
     )
@@ -141,6 +144,7 @@ function replayCommand(flags: ManifestFlags, { replay, application }: ManifestFi
     upgradeSet: flags.upgradeSet,
     namespace,
     kubernetesVersion,
+    kubeApiserverArg: flags.kubeApiserverArg,
     failOn: flags.failOn?.join(','),
     ...replay,
     steps: replay.steps?.join(','),

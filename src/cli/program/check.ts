@@ -35,6 +35,7 @@ export function addCheck(program: Command, run: Run): void {
     .option('--upgrade-set <key=value>', 'Value for the upgrade, in addition to those of --set (repeatable)', repeated)
     .option('-n, --namespace <name>', 'Namespace of the release, and of objects that name none (default: default)')
     .option('--kubernetes-version <version>', `Kubernetes version: ${kubernetesVersions.join(', ')} (default: ${defaultKubernetesVersion})`)
+    .option('--kube-apiserver-arg <name=value>', "Your cluster's feature-gates or runtime-config flag (repeatable)", repeated)
     .option('--steps <steps>', 'Steps to run after the installation, separated by commas (default: all)', commaSeparated)
     .option('--accepted <file>', 'YAML list of findings that do not fail the check, each with an id and a reason', once)
     .option('--fail-on <rules>', 'Rules whose notes also fail the check, separated by commas', commaSeparated)

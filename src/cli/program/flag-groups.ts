@@ -46,7 +46,7 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
     'Flux and Argo CD:': 'applications offline',
     'Verdict:': 'accepted fail-on',
     'Output:': 'report junit sarif json help',
-    'Advanced:': 'steps seed seeds shrink no-shrink',
+    'Advanced:': 'kube-apiserver-arg steps seed seeds shrink no-shrink',
   },
   'chaos search': {
     'Common options:': 'manifests budget seed',

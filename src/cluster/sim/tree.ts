@@ -4,6 +4,7 @@ import { minorOf } from '../../base/kubernetes-version.js'
 import type { SupervisorSpec } from '../../kernel/supervision/child-spec.js'
 import { actorOf } from '../../kubernetes/addons/framework/definition.js'
 import { metricsAddon } from '../../kubernetes/addons/metrics/definition.js'
+import type { ServedApis } from '../../kubernetes/api/registry.js'
 import type { ApiServerSettings } from '../../kubernetes/apiserver/protocol.js'
 import { type ComponentSettings, resolveOptions, withComponents } from '../config/options.js'
 import { type ClusterEnvironment, replicaNames, topology } from '../threads/topology/topology.js'
@@ -18,6 +19,8 @@ export interface TreeOptions {
   readonly tree?: SupervisorSpec
   /** '1.34' to '1.37'. Default: '1.36'. */
   readonly kubernetesVersion?: string | undefined
+  /** @internal Feature gates for every component, and further API versions. */
+  readonly apis?: ServedApis
   readonly nodes?: number | readonly SimNode[]
   readonly replicas?: number
   /** Default 1. */
@@ -72,7 +75,8 @@ export function treeOf(options: TreeOptions): SupervisorSpec {
     const first = (Number(name.split('-')[1] ?? 1) - 1) % replicas
     return { ...options.apiServer, replicas: [...names.slice(first), ...names.slice(0, first)] }
   }
-  const configured = withSettings(options.takesShortcuts ? shortcutTree(pruned) : pruned, ({ role, name }) => {
+  const gated = withSettings(pruned, ({ role }) => (role === 'store-replica' ? undefined : options.apis))
+  const configured = withSettings(options.takesShortcuts ? shortcutTree(gated) : gated, ({ role, name }) => {
     if (role === 'store-replica') return options.store
     if (role === 'apiserver') return apiServerOf(name)
     return role === 'controller' ? options.controllers?.[name] : kubelets.get(name)

@@ -6,6 +6,7 @@
 import type { HiddenCount } from '../../base/obligations.js'
 import type { RunResult } from '../../cluster/sim/run.js'
 import type { KubeObject } from '../../kubernetes/api/meta/object.js'
+import type { ServedApis } from '../../kubernetes/api/registry.js'
 import type { Taint } from '../../kubernetes/api/types/core-v1.js'
 import type { HelmFailure, HelmWrite, LaterStep } from './recording.js'
 import type { FieldPath, ManifestFinding, PodTimeline } from './types.js'
@@ -68,6 +69,8 @@ export interface RehearsalSpec {
   /** Turns off the optimizations that skip work, so that tests can show that they do not change the result. */
   readonly takesNoShortcuts?: boolean
   readonly kubernetesVersion: string | undefined
+  /** The feature gates and API versions that differ from that version's defaults. */
+  readonly apis: ServedApis
   readonly nodes: readonly NodeModel[]
   /** Whether the input had Node objects. */
   readonly hasOwnNodes: boolean

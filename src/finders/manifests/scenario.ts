@@ -54,6 +54,7 @@ function manifestsScenario(spec: RehearsalSpec, onStart: (run: Rehearsal) => voi
       nodes: spec.nodes.map(kubeletOf),
       replicas: 1,
       kubernetesVersion: spec.kubernetesVersion,
+      apis: spec.apis,
       hasMetrics: true,
       isLean: true,
       takesShortcuts: !spec.takesNoShortcuts,

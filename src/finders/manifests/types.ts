@@ -2,6 +2,7 @@
 
 import type { Assessment, Outcome } from '../../base/obligations.js'
 import type { FieldPath, Manifest, SourceLocation } from '../../kubernetes/client/manifest-text.js'
+import type { KubeApiServerArguments } from '../../kubernetes/flags/kube-apiserver.js'
 import type { Explanation } from '../../kubernetes/why/explanation.js'
 import type { ManifestRule } from './rules/catalog.js'
 
@@ -145,6 +146,8 @@ export interface ManifestCheckOptions {
   readonly namespace?: string | undefined
   /** '1.34' to '1.37'. Default '1.36'. */
   readonly kubernetesVersion?: string | undefined
+  /** The `feature-gates` and `runtime-config` flags of your kube-apiserver, as in createCluster(). The gates apply to every component. */
+  readonly kubeApiServer?: Pick<KubeApiServerArguments, 'feature-gates' | 'runtime-config'> | undefined
   /** The first seed. Default '1'. */
   readonly seed?: string | undefined
   /** The number of seeds. Default 2, or 4 for up to 100 pods with a PriorityClass or a DoNotSchedule spread constraint. */

@@ -13,6 +13,7 @@ import { isFindingId } from '../finding-id.js'
 import { requireInRepository } from '../gitops/drivers/confinement.js'
 import { type Entry, entriesIn, isRoot, localPathOf } from '../gitops/drivers/entries.js'
 import { deliveredBy, isDeployer } from '../input/gitops.js'
+import { readApiChoice } from '../served-apis.js'
 import type { ManifestResult } from '../types.js'
 import { ManifestFilter } from './manifest-filter.js'
 import { type Caller, chartsIn, readInput } from './manifest-input.js'
@@ -42,6 +43,7 @@ export async function checkManifestSource(
     signal?.throwIfAborted()
     checkFailOn(failOn ?? [], caller.nameOf('failOn'))
     checkApiVersions(options, caller)
+    readApiChoice(options)
     if (typeof options.accepted === 'string') requireInRepository(options.accepted)
     const accepted = await readAcceptedList(options.accepted ?? [], readDocument, acceptedEntry)
     learnChartValues(

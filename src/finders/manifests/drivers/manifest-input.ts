@@ -163,7 +163,7 @@ function releaseOf(chart: string, options: ManifestInputOptions, others: readonl
     values: isUpgrade && options.upgradeValues?.length ? options.upgradeValues : options.values,
     set: [...(options.set ?? []), ...upgradeSet],
     setString: withoutKeysOf(upgradeSet, options.setString ?? []),
-    ...helmSettings(options.kubernetesVersion ?? defaultKubernetesVersion),
+    ...helmSettings(options.kubernetesVersion ?? defaultKubernetesVersion, options.kubeApiServer),
     installed: decrypted(others).map(({ object }) => object),
     limits: {
       checkCount: (found) => checkObjectCount(beside.length + found),

@@ -38,12 +38,13 @@ export class Runner {
   }
 
   check(input: CheckInput, overrides: Partial<ManifestCheck> = {}): Promise<ManifestResult> {
-    const { namespace, kubernetesVersion, seed, seeds, steps, shrink, failOn, onProgress } = this.#options
+    const { namespace, kubernetesVersion, kubeApiServer, seed, seeds, steps, shrink, failOn, onProgress } = this.#options
     for (const object of objectsOf(input)) this.secrets.learn(object)
-    const settings = { namespace, kubernetesVersion, seed, seeds, steps, shrink, failOn, onProgress, accepted: this.accepted }
+    const settings = { namespace, kubernetesVersion, kubeApiServer, seed, seeds, steps, shrink, failOn, onProgress }
     return runManifestCheck({
       ...input,
       ...settings,
+      accepted: this.accepted,
       execute: (run) => this.#execute(run),
       concurrency: availableParallelism(),
       ...overrides,

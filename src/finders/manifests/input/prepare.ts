@@ -18,6 +18,7 @@ import {
 } from '../objects.js'
 import { laterSteps } from '../recording.js'
 import type { RehearsalSpec, Sighting } from '../rehearsal-spec.js'
+import { readApiChoice } from '../served-apis.js'
 import { allSteps } from '../steps.js'
 import type { ManifestCheckOptions, SourceLocation } from '../types.js'
 import { assumedNodes } from './assumed-nodes.js'
@@ -92,8 +93,10 @@ export async function prepare(input: CheckInput, options: ManifestCheckOptions):
   if (everything.some(({ kind }) => kind === 'HorizontalPodAutoscaler'))
     assumed.assume('idle-load', 'Pods are idle, so autoscalers tend to their minimum')
   const { later, ...releases } = completeReleases(plans, assumed)
+  const { served: apis, warnings } = readApiChoice(options)
   const spec: RehearsalSpec = {
     kubernetesVersion,
+    apis,
     nodes,
     links: await findBrokenLinks({ before, after, nodes }),
     hasOwnNodes: own.length > 0,
@@ -107,7 +110,8 @@ export async function prepare(input: CheckInput, options: ManifestCheckOptions):
     steps: allSteps(objectsOf(after), nodes, next !== undefined, recording !== undefined),
   }
   const laterSpec = { ...spec, later, nodes: laterNodes, longestWaitMs: longestWaitMsOf(withLater) }
-  return { spec, laterSpec, skipped: gapsIn(recording), after, locate: (sighting) => locate(sighting, plans), pods, assumed: assumed.all }
+  const skipped = [...gapsIn(recording), ...warnings]
+  return { spec, laterSpec, skipped, after, locate: (sighting) => locate(sighting, plans), pods, assumed: assumed.all }
 }
 
 function gapsIn(recording: CheckInput['recording']): string[] {

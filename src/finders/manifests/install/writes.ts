@@ -20,6 +20,7 @@ import {
   replicasOf,
   scales,
 } from '../objects.js'
+import { otherClustersFor } from '../other-clusters.js'
 import type { HelmFailure, HelmWrite } from '../recording.js'
 import { withChanges } from '../refusal.js'
 import type { Rehearsal } from '../rehearsal.js'
@@ -122,7 +123,7 @@ function verbOf(recorded: HelmWrite, existing: KubeObject | undefined): HelmWrit
 }
 
 /** Reports a failed write. `helm` is the program that sent it, such as 'Helm 4.2.0', and is absent for a plain server-side apply. */
-export function reportRefusal({ ledger, installer }: Rehearsal, failure: HelmFailure, helm?: string): void {
+export function reportRefusal({ ledger, installer, spec }: Rehearsal, failure: HelmFailure, helm?: string): void {
   const { rule, message, field, fields, isInvalid, changes } = failure
   const object = installer.scoped(failure.object)
   const cause = fields ? [...new Set(fields.map((one) => stablePath(object, one).join()))].sort() : wordsOf(message)
@@ -138,7 +139,7 @@ export function reportRefusal({ ledger, installer }: Rehearsal, failure: HelmFai
   const isUpgrade = rule === 'upgrade-refused'
   const what = `${isUpgrade ? 'to upgrade ' : ''}${describeObject(object)} with ${helm ?? 'server-side apply'}`
   const intended = installer.intendedKindOf(object)
-  const hint = intended ? ` The kind ${intended.kind} is in ${intended.apiVersion}.` : ''
+  const hint = intended ? ` The kind ${intended.kind} is in ${intended.apiVersion}.` : otherClustersFor(object, spec)
   ledger.add({
     rule,
     object,
@@ -146,7 +147,7 @@ export function reportRefusal({ ledger, installer }: Rehearsal, failure: HelmFai
     cause,
     message: `The API server refuses ${what}${changes ? `, after a change of ${some(changes)}` : ''}: ${message}`,
     remedy:
-      isUpgrade && isInvalid
+      isUpgrade && isInvalid && !hint
         ? 'Keep the old value of the field. To change one that is immutable, rename the object or delete it first.'
         : `Change the object as the API server's message asks.${hint}`,
   })

@@ -6,6 +6,7 @@ import { CodedError, messageOf } from '../../../../base/errors.js'
 import { kubernetesVersions, minorOf } from '../../../../base/kubernetes-version.js'
 import { isNotInstalled } from '../../../../base/machine/host-tools.js'
 import { apiVersionOf } from '../../../../kubernetes/api/meta/object.js'
+import type { ServedApis } from '../../../../kubernetes/api/registry.js'
 import type { Unstructured } from '../kinds.js'
 
 const outputMiBMax = 64
@@ -15,6 +16,8 @@ export interface HelmRelease {
   readonly name: string
   readonly namespace: string
   readonly kubeVersion: string
+  /** The cluster's feature gates and optional API versions. */
+  readonly apis?: ServedApis
   readonly values?: readonly string[] | undefined
   readonly set?: readonly string[] | undefined
   readonly setString?: readonly string[] | undefined
@@ -45,10 +48,10 @@ export interface HelmRelease {
 /**
  * Without a cluster, Helm knows no kinds, so a chart that tests for `policy/v1/PodDisruptionBudget` would fall back to a removed version.
  */
-async function builtInApis(kubeVersion: string): Promise<string> {
+async function builtInApis({ kubeVersion, apis }: HelmRelease): Promise<string> {
   const { builtinRegistry } = await import('../../../../kubernetes/api/registry.js')
   const kubernetesVersion = kubernetesVersions.find((one) => minorOf(one) === minorOf(kubeVersion))
-  const kinds = builtinRegistry({ kubernetesVersion }).kinds()
+  const kinds = builtinRegistry({ ...apis, kubernetesVersion }).kinds()
   return [...new Set(kinds.flatMap((one) => [apiVersionOf(one), `${apiVersionOf(one)}/${one.kind}`]))].join()
 }
 
@@ -66,7 +69,7 @@ export async function helmTemplate(release: HelmRelease): Promise<string> {
     )
   const args = [
     ...['template', ...(release.skipCrds ? [] : ['--include-crds']), '--skip-tests', `--kube-version=${release.kubeVersion}`],
-    ...[await builtInApis(release.kubeVersion), ...apis, ...furtherApis(release)].map((api) => `--api-versions=${api}`),
+    ...[await builtInApis(release), ...apis, ...furtherApis(release)].map((api) => `--api-versions=${api}`),
     ...(release.isUpgrade ? ['--is-upgrade'] : []),
   ]
   const { stdout, error } = await runHelm(release, args, chartArguments(release))

@@ -4,9 +4,10 @@ import { createLimiter, type Limiter } from '../../../../base/limiter.js'
 import { type HelmRelease, helmTemplate } from '../../../../cluster/threads/handle/drivers/helm.js'
 import type { SecretValues } from '../../../../faults/verdicts/secrets.js'
 import { helmSettings } from '../../helm/drivers/templates.js'
+import type { ClusterChoice } from '../../served-apis.js'
 import { Workspace } from './workspace.js'
 
-export interface ToolSettings {
+export interface ToolSettings extends ClusterChoice {
   readonly kubernetesVersion: string
   readonly apiVersions?: readonly string[] | undefined
   readonly offline?: boolean | undefined
@@ -36,7 +37,7 @@ export class Tools {
   release(chart: string, name: string, namespace: string): HelmRelease {
     const { kubernetesVersion, apiVersions, signal } = this.#settings
     return {
-      ...{ chart, name, namespace, apiVersions, installed: [], ...helmSettings(kubernetesVersion) },
+      ...{ chart, name, namespace, apiVersions, installed: [], ...helmSettings(kubernetesVersion, this.#settings.kubeApiServer) },
       // Each release gets its own signal, because Node warns about more than ten listeners on the caller's.
       signal: signal && AbortSignal.any([signal]),
     }

@@ -1,9 +1,8 @@
 /** Decides which APIs the temporary cluster serves besides the built-in ones. */
 
 import { CodedError } from '../../../../base/errors.js'
-import type { Cluster } from '../../../../cluster/threads/types.js'
 import { apiVersionOf, type KubeObject } from '../../../../kubernetes/api/meta/object.js'
-import { builtinRegistry } from '../../../../kubernetes/api/registry.js'
+import { builtinRegistry, type ServedApis } from '../../../../kubernetes/api/registry.js'
 import { defines, groupOf, type KindRef, kindsDefinedBy } from '../../objects.js'
 import { intendedKind } from '../../refusal.js'
 
@@ -20,8 +19,8 @@ export class Definitions {
   readonly #defined: readonly KindRef[]
 
   /** `input` has the objects of the charts, and those beside them. */
-  constructor({ kubernetesVersion }: Cluster, input: readonly KubeObject[]) {
-    const kinds = builtinRegistry({ kubernetesVersion }).kinds()
+  constructor(apis: ServedApis, input: readonly KubeObject[]) {
+    const kinds = builtinRegistry(apis).kinds()
     this.#builtIn = kinds.map((one) => ({ apiVersion: apiVersionOf(one), kind: one.kind }))
     this.#builtInGroups = new Set(this.#builtIn.map(groupOf))
     this.#input = input

@@ -36,7 +36,7 @@ export async function recordChart(
   let timeouts = 0
   // Start over with a new cluster after a timeout, or if Helm needed a CRD for a kind that `helm template` did not show.
   for (;;) {
-    const starting = startServer(kubernetesVersion)
+    const starting = startServer(kubernetesVersion, install.apis)
     try {
       const rendering = Promise.all(releases.map((release) => operationOf(release, read)))
       const [cluster, operations, renamed] = await Promise.all([starting, rendering, renamedWorkloads(releases, read)])
@@ -88,7 +88,7 @@ async function recordOn(
 ): Promise<Round> {
   const objects = operations.flatMap(({ template = [] }) => template.map(({ object }) => object))
   const input = [...objects, ...operations.flatMap(({ release }) => release.installed)]
-  const definitions = new Definitions(cluster, input)
+  const definitions = new Definitions({ ...operations[0]?.release.apis, kubernetesVersion: cluster.kubernetesVersion }, input)
   const assumed = [...objects, ...further].filter((one) => definitions.isAssumable(one))
   const served = [...assumed, ...definitions.kindsFor(operations.flatMap(({ release }) => release.apiVersions ?? []))]
   for (const uses of grouped(served, groupKindOf).values()) await cluster.apply(assumedDefinition(uses)).catch(ignoreRefusal)

@@ -8,8 +8,10 @@ import { createCluster } from '../../../../cluster/threads/cluster.js'
 import type { Cluster } from '../../../../cluster/threads/types.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import { mergePatch } from '../../../../kubernetes/api/patch/merge-patch.js'
+import type { ServedApis } from '../../../../kubernetes/api/registry.js'
 import { inApplyOrder } from '../../../../kubernetes/client/apply-order.js'
 import { isKind, isTemporary, valueAt } from '../../objects.js'
+import { flagsOf } from '../../served-apis.js'
 
 /** The only controllers that run. They write objects that a chart can read with `lookup`, or can conflict with. */
 const controllers = [
@@ -26,7 +28,7 @@ const disabledAdmission = [
   ...['DefaultStorageClass', 'PersistentVolumeClaimResize', 'StorageObjectInUseProtection'],
 ]
 
-export const startServer = (kubernetesVersion: string): Promise<Cluster> =>
+export const startServer = (kubernetesVersion: string, apis: ServedApis = {}): Promise<Cluster> =>
   createCluster({
     name: 'helm',
     kubernetesVersion,
@@ -40,7 +42,7 @@ export const startServer = (kubernetesVersion: string): Promise<Cluster> =>
     disable: ['scheduler', 'dns'],
     sharedThreads: [...controllers, 'activator'],
     kubeControllerManager: { controllers },
-    kubeApiServer: { 'disable-admission-plugins': disabledAdmission, 'enable-priority-and-fairness': false },
+    kubeApiServer: { ...flagsOf(apis), 'disable-admission-plugins': disabledAdmission, 'enable-priority-and-fairness': false },
   })
 
 /** Ignores the API server's refusal of a write that only prepares the cluster. The simulated runs report invalid objects later. */

@@ -6,6 +6,7 @@ import { type HelmRelease, helmTemplate } from '../../../../cluster/threads/hand
 import { readText } from '../../../../cluster/threads/handle/drivers/manifests.js'
 import { OversizedManifestError } from '../../../../kubernetes/client/manifest-objects.js'
 import { ObjectCounter } from '../../../../kubernetes/client/object-counter.js'
+import { type ClusterChoice, readApiChoice } from '../../served-apis.js'
 import type { Manifest } from '../../types.js'
 import { sourceInChart } from './chart-sources.js'
 
@@ -96,8 +97,12 @@ export const emptyChart = (chart: string): CodedError =>
 const helmTimeoutMs = 120_000
 
 /** Returns the Helm settings that all releases in a manifest check share. */
-export const helmSettings = (kubernetesVersion: string): Pick<HelmRelease, 'kubeVersion' | 'timeoutMs' | 'wording'> => ({
+export const helmSettings = (
+  kubernetesVersion: string,
+  kubeApiServer?: ClusterChoice['kubeApiServer'],
+): Pick<HelmRelease, 'kubeVersion' | 'apis' | 'timeoutMs' | 'wording'> => ({
   kubeVersion: `v${kubernetesVersion}.0`,
+  apis: readApiChoice({ kubernetesVersion, kubeApiServer }).served,
   timeoutMs: helmTimeoutMs,
   wording: { timeout: `${helmTimeoutMs / 1_000} s`, instead: 'rendered manifests' },
 })
