@@ -84,7 +84,7 @@ export async function runManifestCheck(check: ManifestCheck): Promise<ManifestRe
     failing.map((one) => ({ ...one, id: findingId(one) })),
   )
   const mayRerun = check.shrink || pods <= smallPodsMax
-  return resultOf({
+  const result = resultOf({
     prepared,
     steps,
     trials,
@@ -98,6 +98,10 @@ export async function runManifestCheck(check: ManifestCheck): Promise<ManifestRe
     mayHaveNoPods: check.mayHaveNoPods ?? false,
     isDefaultSearch: seed === '1' && seeds >= defaultSeeds,
   })
+  if (check.deployers !== 'resolved') return result
+  // This loads the schemas, which a check of plain manifests does not need in this thread.
+  const { ownObjects } = await import('./own-objects.js')
+  return { ...result, objects: ownObjects(prepared.after) }
 }
 
 /** Chooses one run to show for each finding or note. The run of a finding that fails the check is shortened. */

@@ -14,6 +14,7 @@ interface Subject {
 
 /** The rules that one object can break in several ways. Their ids end in a digest of the cause. */
 const rulesWithCauses: readonly ManifestRule[] = [
+  'sync-failed',
   'helm-failed',
   'refused',
   'upgrade-refused',

@@ -109,6 +109,8 @@ export interface ManifestApplication {
   readonly location?: SourceLocation
   /** What its check measured. */
   readonly checked?: readonly string[]
+  /** If it was checked, its objects after the sync, such as `Deployment shop/web`. That includes what is not pruned, and no hook. */
+  readonly objects?: readonly string[]
 }
 
 export interface ManifestResult extends Assessment {
@@ -139,6 +141,8 @@ export interface ManifestResult extends Assessment {
   readonly timelines: readonly PodTimeline[]
   /** Present if the input has Flux or Argo CD objects, or the check has a `base`. `nodes` and `zones` are then the most that one needed. */
   readonly applications?: readonly ManifestApplication[]
+  /** @internal In the result of one application, its `objects`. */
+  readonly objects?: readonly string[]
 }
 
 export interface ManifestCheckOptions {

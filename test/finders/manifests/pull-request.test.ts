@@ -41,7 +41,7 @@ t.test('each application has its own verdict, and one that is left out prevents 
     'group/a.yaml': kustomization('nested', 'good'),
     'flux/release.yaml': helmRelease('shop', { chart: 'chart' }, { values: { least: 2 } }),
     'good/a.yaml': named('good'),
-    'broken/kustomization.yaml': { resources: ['none.yaml'] },
+    'broken/kustomization.yaml': { resources: ['../../outside.yaml'] },
   })
   const all = troupe(root, 'check . --sarif out.sarif', { GITHUB_ACTIONS: 'true' })
   t.has(all, {
@@ -54,7 +54,7 @@ t.test('each application has its own verdict, and one that is left out prevents 
   t.has(physicalLocation, { artifactLocation: { uri: 'chart/templates/budget.yaml' }, region: { startLine: 6 } })
   t.match(all.findings[0].replayCommand, '--applications helmrelease/shop/shop')
   const rest = troupe(root, 'check . --exclude release.yaml')
-  t.match(rest, { status: 7, notChecked: [/broken.*none.yaml" does not exist/] })
+  t.match(rest, { status: 7, notChecked: [/broken.*outside.yaml" is outside the repository/] })
   t.notMatch(rest.assumed.join(), 'matches nothing')
   t.has(troupe(root, 'check . --exclude helmrelease/* broken'), { status: 0, statuses: { good: 'passed', broken: 'excluded' } })
   t.match(troupe(root, 'check . --applications none --sarif out.sarif'), { status: 2, stderr: 'there is no application "none"' })
@@ -173,9 +173,9 @@ t.test('--base follows the Applications of an unchanged chart, and a named path 
   })
   write(root, { 'web/a.yaml': deployment.replaceAll('app: web', 'app: other') })
   t.has(troupe(root, 'check apps --base HEAD'), { status: 6, statuses: { apps: 'unchanged' }, found: ['upgrade-refused web'] })
-  t.has(troupe(root, 'check flux extra more.yaml').statuses, { 'other manifests': 'failed', named: 'left-out' })
+  t.has(troupe(root, 'check flux extra more.yaml').statuses, { 'other manifests': 'failed', named: 'failed' })
   git(root, 'commit', '-qam', 'Second')
-  write(root, { 'outer/b.yaml': configMap('added', {}), 'spare/Chart.yaml': chart['Chart.yaml'] })
+  write(root, { 'outer/b.yaml': configMap('added', {}, 'default'), 'spare/Chart.yaml': chart['Chart.yaml'] })
   const { status, notChecked } = troupe(root, 'check . --base HEAD')
   t.equal(status, 0, 'a change without pods has nothing to drain')
   t.match(notChecked.join(), 'spare/Chart.yaml')

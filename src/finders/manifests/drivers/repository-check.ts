@@ -222,6 +222,7 @@ class RepositoryRun {
       tools,
       locations,
       selected,
+      accepted: runner.accepted,
       checkIn,
       onProgress,
       kubernetesVersion,

@@ -88,6 +88,7 @@ export async function checkChange({ current, base, doubtOf, isRecreated }: Chang
   return {
     ...now.result,
     ...runs,
+    ...(upgraded?.result.objects && { objects: upgraded.result.objects }),
     findings,
     outcome: isFailed ? 'failed' : gaps.length > 0 ? 'inconclusive' : 'passed',
     checked: [...now.result.checked, ...(isUpgraded ? ['the upgrade from the base revision'] : [])],

@@ -10,6 +10,7 @@ import type { Manifest, ManifestCheckOptions } from '../types.js'
 import { Assumptions } from './assumptions.js'
 import { secretsMadeFrom } from './operator-secrets.js'
 import { type InputRemarks, listLines, type Skipped } from './remarks.js'
+import type { Sync } from './sync-policy.js'
 import { hasVariable, isEncrypted, unknownFields, withKnownValues } from './unknown-values.js'
 
 export interface CheckInput {
@@ -25,6 +26,11 @@ export interface CheckInput {
   readonly deployers?: 'followed' | 'resolved' | undefined
   /** Whether a namespaced object must name its namespace, as it must for a Flux Kustomization. */
   readonly requiresNamespaces?: boolean | undefined
+  /** Set for an application of Flux or Argo CD. `upgradeSync` belongs to `upgradeTo`. */
+  readonly sync?: Sync | undefined
+  readonly upgradeSync?: Sync | undefined
+  /** The namespaces that the last release may not assume, each with a clause that says why. */
+  readonly absentNamespaces?: ReadonlyMap<string, string> | undefined
   /** What Helm did with the chart, if there is one. */
   readonly recording?: ChartRecording | undefined
   readonly remarks?: ReaderRemarks | undefined

@@ -53,7 +53,7 @@ const lacksNamespace = ({ manifest }: Entry): boolean => !existsAlready(manifest
 
 /** Builds the specs for the runs of a check. Rejects with 'InvalidManifest' if the input is empty or too large. */
 export async function prepare(input: CheckInput, options: ManifestCheckOptions): Promise<Prepared> {
-  const { manifests, upgradeTo, recording, prunes, deployers, requiresNamespaces } = input
+  const { manifests, upgradeTo, recording, deployers, requiresNamespaces } = input
   const { namespace = 'default', kubernetesVersion } = options
   // Only plain manifests must have an object. With a chart or a GitOps application, they can be empty.
   if (!recording && !deployers && manifests.length === 0) refuse('the input has no Kubernetes object')
@@ -69,7 +69,7 @@ export async function prepare(input: CheckInput, options: ManifestCheckOptions):
   const next = upgradeTo && entriesOf(upgradeTo, namespace, 'upgrade', assumed)
   if (next?.some(isNode)) assumed.assume('fixed-nodes', 'The nodes stay as they are, although the upgrade has Node objects')
   const [first = [], second] = [given, next].map((entries) => entries?.filter((entry) => !isNode(entry)))
-  const plans = planReleases({ first, second, recording, prunes, namespace }, assumed)
+  const plans = planReleases({ ...input, first, second, recording, prunes: input.prunes, namespace }, assumed)
   const { before, after } = plans
   const everything = objectsOf([...new Set([...before, ...after])]).filter(affectsPods)
   const own = given.filter(isNode).map(({ manifest }) => ownNode(manifest, assumed))

@@ -7,7 +7,7 @@ import { describeObject } from '../../../faults/verdicts/invariants/cluster-stat
 import { isSame } from '../../../faults/verdicts/invariants/kubernetes/same.js'
 import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
 import { isHook } from '../../../kubernetes/api/meta/release-hooks.js'
-import { annotationList, defines, identityOf, isDefinition, isKind } from '../objects.js'
+import { annotationList, defines, identityOf, isDefinition, isKind, namespaceObject } from '../objects.js'
 import { type ChartRecording, type LaterStep, laterSteps } from '../recording.js'
 import type { Action, RehearsalSpec, Release } from '../rehearsal-spec.js'
 import { annotatedPlan } from './annotated-plan.js'
@@ -15,11 +15,12 @@ import { assumeMissingObjects, type Supply } from './assumed-objects.js'
 import type { Assumptions } from './assumptions.js'
 import { contradictionOf, creatingHooksOf } from './contradictions.js'
 import { affectsPods, asWritten, type Entry, isExported, lastOfEach, type ReleaseEvent } from './entries.js'
+import { type CheckInput, existsAlready } from './gitops.js'
 import { ownNamesOf } from './own-names.js'
 import { deletedBy, deletionClause, objectsOf, type Plan } from './plan.js'
 import { recordedPlan } from './recorded-plan.js'
 
-interface Input {
+interface Input extends Pick<CheckInput, 'sync' | 'upgradeSync' | 'absentNamespaces'> {
   /** The plain manifests of the installation, and of the upgrade if there is one. A chart's objects are in `recording`. */
   readonly first: readonly Entry[]
   readonly second: readonly Entry[] | undefined
@@ -55,7 +56,7 @@ export function planReleases(input: Input, assumed: Assumptions): Plans {
   const install = planOf(input, 'install', first, [], assumed)
   const before = lastOfEach(install.entries)
   if (!second) return { ...common, install, upgrade: undefined, before, after: before }
-  const upgrade = planOf(input, 'upgrade', second, recording && !input.prunes ? [] : pruned(input, assumed), assumed)
+  const upgrade = planOf(input, 'upgrade', updated(input), recording && !input.prunes ? [] : pruned(input, assumed), assumed)
   const deleted = deletedBy(upgrade.actions)
   const after = lastOfEach([...before.filter(({ object }) => !deleted.has(identityOf(object))), ...upgrade.entries])
   return { ...common, install, upgrade, before, after }
@@ -91,7 +92,13 @@ function planOf(
   }
 }
 
-/** The annotations that exempt an object from pruning. */
+/** The entries of the upgrade. An object that is created only once stays as the first release has it. */
+function updated({ first, second = [], upgradeSync }: Input): Entry[] {
+  const old = new Map(first.map((entry) => [identityOf(entry.object), entry]))
+  return second.map((entry) => (upgradeSync?.policyOf(entry.object).isCreatedOnce && old.get(identityOf(entry.object))) || entry)
+}
+
+/** The annotations that exempt an object from pruning, if it is unknown which program applies it. */
 const keepers = [
   ['helm.sh/resource-policy', 'keep'],
   ['kustomize.toolkit.fluxcd.io/prune', 'disabled'],
@@ -100,14 +107,17 @@ const keepers = [
 
 /**
  * Returns the objects of the first release that the upgrade deletes. An object that the upgrade lacks is deleted if `prunes` is set or Helm
- * rendered both releases, unless it is a hook or has one of the `keepers` annotations.
+ * rendered both releases, unless it is a hook or is marked to be kept.
  */
-function pruned({ first, second = [], prunes }: Input, assumed: Assumptions): KubeObject[] {
+function pruned({ first, second = [], prunes, upgradeSync }: Input, assumed: Assumptions): KubeObject[] {
   const present = identitiesOf(second)
   const isHelms = second.some(({ manifest }) => manifest.helm)
   const left = first.filter(({ object }) => !present.has(identityOf(object)) && !isHook(object))
-  const stays = ({ object, manifest }: Entry): boolean =>
-    !(prunes || (isHelms && manifest.helm)) || keepers.some(([key, value]) => annotationList(object, key).includes(value))
+  const isKept = ({ object, manifest }: Entry): boolean =>
+    upgradeSync && !existsAlready(manifest)
+      ? upgradeSync.policyOf(object).isKept === true
+      : keepers.some(([key, value]) => annotationList(object, key).includes(value))
+  const stays = (entry: Entry): boolean => !(prunes ?? (isHelms && entry.manifest.helm)) || isKept(entry)
   for (const { object } of left.filter(stays))
     assumed.assume('unpruned-object', 'The upgrade lacks these objects, and does not delete them', describeObject(object))
   return objectsOf(left.filter((entry) => !stays(entry)))
@@ -168,15 +178,16 @@ const clauses = (objects: readonly KubeObject[], text: string): Clause[] => obje
 
 /** Returns the assumed objects of one release. An object that an earlier release assumed still exists, so it is never contradicted. */
 function supply(
-  { ownNames }: Plans,
+  { ownNames, absentNamespaces = new Map() }: Plans,
   entries: readonly Entry[],
   atOtherTimes: readonly Clause[],
   assumedEarlier: readonly KubeObject[],
   assumed: Assumptions,
 ): Supply {
+  const ofNamespaces = [...absentNamespaces].flatMap(([name, clause]) => clauses([namespaceObject(name)], clause))
   const evidence = {
     objects: objectsOf(entries),
-    atOtherTimes: new Map(atOtherTimes),
+    atOtherTimes: new Map([...ofNamespaces, ...atOtherTimes]),
     isExport: entries.some(({ manifest }) => isExported(manifest.object)),
     ownNames,
   }

@@ -8,6 +8,7 @@ const schema = 'https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schem
 
 /** GitHub shows these as the titles of alerts. */
 const titles: Readonly<Record<ManifestRule, string>> = {
+  'sync-failed': 'Flux or Argo CD cannot build or sync an application',
   'helm-failed': 'Helm fails',
   refused: 'The API server refuses an object',
   'upgrade-refused': 'The API server refuses a change to an object',

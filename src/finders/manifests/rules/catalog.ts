@@ -3,6 +3,7 @@ import { CodedError } from '../../../base/errors.js'
 
 /** Every rule, the most harmful first. Reports follow this order. */
 export const manifestRules = [
+  'sync-failed',
   'helm-failed',
   'refused',
   'upgrade-refused',

@@ -6,6 +6,13 @@ import { depthMax, tooDeep, tooManyTokens } from './yaml-limits.js'
 /** YAML or JSON that cannot be read. The message begins with `yaml: ` or `json: `. */
 export class YamlError extends Error {
   override readonly name = 'YamlError'
+  /** From 1. */
+  readonly line: number | undefined
+
+  constructor(message: string, line?: number) {
+    super(message)
+    this.line = line
+  }
 }
 
 /** The text exceeds a limit of yaml-limits.ts. */
@@ -42,7 +49,8 @@ export class YamlSource {
   }
 
   error(offset: number, problem: string): YamlError {
-    return new YamlError(`yaml: line ${this.lineOf(offset)}: ${problem}`)
+    const line = this.lineOf(offset)
+    return new YamlError(`yaml: line ${line}: ${problem}`, line)
   }
 }
 

@@ -77,7 +77,8 @@ function readJson(text: string): LocatedDocument[] | YamlError {
     })
   } catch (error) {
     if (!(error instanceof JsonSyntaxError)) throw error
-    return new YamlError(`json: line ${text.slice(0, error.offset).split('\n').length}: ${error.message}`)
+    const line = text.slice(0, error.offset).split('\n').length
+    return new YamlError(`json: line ${line}: ${error.message}`, line)
   }
 }
 
@@ -136,7 +137,7 @@ function withHints(error: unknown, text: string, source: YamlSource): unknown {
     return at < 0 ? [] : [`line ${source.lineOf(at)} contains ${name}`]
   })
   if (/\r(?![\n\0])/.test(text)) hints.push('the text has CR line ends, each counted as a line')
-  return new YamlError([error.message, ...hints].join('; '))
+  return new YamlError([error.message, ...hints].join('; '), error.line)
 }
 
 /**

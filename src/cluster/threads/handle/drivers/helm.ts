@@ -73,12 +73,13 @@ export async function helmTemplate(release: HelmRelease): Promise<string> {
     ...(release.isUpgrade ? ['--is-upgrade'] : []),
   ]
   const { stdout, error } = await runHelm(release, args, chartArguments(release))
-  if (error !== undefined) throw cannotRender(release, error)
+  if (error !== undefined) throw cannotRender(release, error, 'InvalidManifest', { output: error })
   return stdout
 }
 
-export const cannotRender = ({ chart }: HelmRelease, problem: string, code = 'InvalidManifest'): CodedError =>
-  new CodedError(code, `Cannot render the chart "${chart}": ${problem}`)
+/** `details` are given if Helm ran to its end, and refused the chart. */
+export const cannotRender = ({ chart }: HelmRelease, problem: string, code = 'InvalidManifest', details?: { output: string }): CodedError =>
+  new CodedError(code, `Cannot render the chart "${chart}": ${problem}`, { details })
 
 /** The last arguments of `helm template`, `helm install` and `helm upgrade`. */
 export const chartArguments = ({ chart, name, version, values = [], set = [], setString = [], skipCrds }: HelmRelease): string[] => [

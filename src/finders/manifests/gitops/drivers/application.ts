@@ -1,9 +1,14 @@
 /** An application is what one Flux or Argo CD object deploys. Each is checked by itself. */
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { HelmRelease } from '../../../../cluster/threads/handle/drivers/helm.js'
+import { describeObject } from '../../../../faults/verdicts/invariants/cluster-state.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import { Assumptions } from '../../input/assumptions.js'
-import type { Manifest } from '../../types.js'
+import type { PolicyOf } from '../../input/sync-policy.js'
+import type { FieldPath, Manifest } from '../../types.js'
+import { cannotFollow, placedAt, type SyncFailure } from '../fields.js'
+import { unsupportedFieldsOf } from '../support/kinds.js'
 import type { Guesses } from '../variables.js'
 import type { Repository } from './repository.js'
 import type { Tools } from './tools.js'
@@ -35,6 +40,14 @@ export interface Content {
   readonly prunes?: boolean
   /** Whether Argo CD applies the objects. */
   readonly isSynced?: boolean
+  /** Whether Flux or Argo CD creates `namespace` if it is missing. */
+  readonly createsNamespace?: boolean
+  /** Whether it is no surprise if there are no objects, as when the user has excluded them. */
+  readonly mayBeEmpty?: boolean
+  /** It is also given the objects of the base revision. Default: server-side apply, and nothing is kept from pruning. */
+  readonly policyOf?: PolicyOf
+  /** Plain data that changes whenever `policyOf` does, or anything else that decides the outcome and is not in the objects. */
+  readonly settings?: unknown
 }
 
 export interface Application {
@@ -62,11 +75,16 @@ export interface Application {
   content?: Content
   /** Why the application could not be built. */
   problem?: string
+  /** Set if the `problem` is in the repository's own files. */
+  failure?: SyncFailure
+  /** The fields that the check does not model, each with the object that has it. Add to it with requireSupport(). */
+  readonly unsupported: Map<string, KubeObject>
   isExcluded?: boolean
 }
 
 export const newApplication = (fields: Pick<Application, 'name' | 'root'> & Partial<Application>): Application => ({
   ...{ folders: [], files: new Set<string>(), guesses: new Map(), unknownValues: [], assumed: new Assumptions() },
+  unsupported: new Map(),
   ...fields,
 })
 
@@ -85,9 +103,24 @@ export interface Follower {
   repositoryAt(url: string | undefined, revision: string | undefined, path: string): Promise<Repository>
 }
 
-/** Returns the folder, and records that the application names it. */
-export function folderIn(repository: Repository, path: string, { application }: Follower): string {
+/** Returns the folder, and records that the application names it. `field` is where its declaration does. */
+export function folderIn(repository: Repository, path: string, { application }: Follower, field: FieldPath = ['spec', 'path']): string {
   const folder = join(repository.root, path).replace(/(?<=.)[/\\]$/, '')
   application.folders.push(folder)
-  return repository.require(folder)
+  const isSourceAssumed = application.assumed.all.some(({ filter }) => filter === 'own-source')
+  if (isSourceAssumed && !existsSync(folder)) throw cannotFollow(`"${repository.nameOf(folder)}" does not exist in the checked files`)
+  return placedAt(
+    () => ({ field }),
+    () => repository.require(folder),
+  )
 }
+
+/** Records the unsupported and unknown fields of an object that decides what the application deploys, such as its source. */
+export function requireSupport(object: KubeObject, application: Application): void {
+  const owner = object.kind === application.declaration?.object.kind ? '' : ` of ${describeObject(object)}`
+  for (const field of unsupportedFieldsOf(object)) application.unsupported.set(field + owner, object)
+}
+
+/** The guessed values of an application and of its ancestors, because a parent's guess can end up in the application's objects. */
+export const guessesOf = (application: Application | undefined): [string, string][] =>
+  application ? [...application.guesses, ...guessesOf(application.parent)] : []

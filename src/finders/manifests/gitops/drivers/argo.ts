@@ -6,7 +6,8 @@ import { readText } from '../../../../cluster/threads/handle/drivers/manifests.j
 import { toYaml } from '../../../../kubernetes/api/codec/yaml-text.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import { readOutput } from '../../helm/drivers/templates.js'
-import { valueAt } from '../../objects.js'
+import type { PolicyOf } from '../../input/sync-policy.js'
+import { annotationList, valueAt } from '../../objects.js'
 import type { Manifest } from '../../types.js'
 import { cannotFollow, type Fields, fieldsAt, listAt, textAt, textsAt } from '../fields.js'
 import { type Chart, type Content, type Follower, folderIn } from './application.js'
@@ -53,7 +54,13 @@ export async function followApplication(application: KubeObject, follower: Follo
     } else if (!fields['ref']) throw cannotFollow('its source has neither a path nor a chart')
   }
   const prunes = valueAt(application, 'spec', 'syncPolicy', 'automated', 'prune') === true
-  return { manifests, charts, namespace, prunes, isSynced: true }
+  const options = textsAt(application, 'spec', 'syncPolicy', 'syncOptions')
+  const policyOf: PolicyOf = (object) => ({
+    isKept: annotationList(object, 'argocd.argoproj.io/sync-options').includes('prune=false'),
+    isRecreated: options.includes('Force=true') && options.includes('Replace=true'),
+  })
+  const createsNamespace = options.includes('CreateNamespace=true')
+  return { manifests, charts, namespace, prunes, isSynced: true, policyOf, settings: options, createsNamespace }
 }
 
 async function objectsOf(source: Required<Source>, follower: Follower): Promise<Manifest[]> {

@@ -7,16 +7,18 @@ import { count, some } from '../../../../faults/verdicts/report/parts.js'
 import { isDns1123Label } from '../../../../kubernetes/api/validation/names.js'
 import { deployerOf, isDeployer } from '../../input/gitops.js'
 import { isKind, isWorkload } from '../../objects.js'
-import type { ManifestFinding, ManifestResult } from '../../types.js'
-import { type Check, checkChange, isAboutInput } from '../change.js'
+import type { AcceptedManifestFinding, ManifestFinding, ManifestResult } from '../../types.js'
+import { type Check, checkChange, ignoreInput, isAboutInput } from '../change.js'
 import type { CheckedApplication } from '../combine.js'
 import { isDeclaration } from '../dependencies.js'
-import { cannotFollow } from '../fields.js'
+import { SyncFailure } from '../fields.js'
 import type { Application } from './application.js'
 import { applicationName, type Discovery, plainRoot } from './discovery.js'
 import type { Locations } from './locations.js'
+import { absentNamespaces } from './namespaces.js'
 import { pairRevisions } from './pairs.js'
 import type { Tools } from './tools.js'
+import { failedVerdict, unsupportedVerdict } from './unchecked.js'
 import { Units } from './unit.js'
 import { changeOf, type Recorder } from './unit-change.js'
 
@@ -29,6 +31,7 @@ export interface ApplicationsCheck extends Recorder {
   readonly locations: Locations
   /** The names of the applications to check. Default: all. */
   readonly selected: readonly string[] | undefined
+  readonly accepted: readonly AcceptedManifestFinding[]
   readonly nameOf: (option: string) => string
   /** Returns the function that checks one application. `namespace` is the default for objects that name none. */
   readonly checkIn: (namespace: string, hasWorkloads: boolean, application: string) => Check
@@ -81,21 +84,37 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
     return a !== undefined && a === b
   }
 
+  const reasonOf = (error: unknown): string => tools.workspace.withoutPaths(messageOf(error))
+
+  async function problemInBase(old: Application | undefined): Promise<string | undefined> {
+    return old?.content ? oldUnits?.of(old).then(() => undefined, reasonOf) : old?.problem
+  }
+
   async function checkOne(one: Application, old: Application | undefined): Promise<CheckedApplication[]> {
     const name = names.get(one) ?? one.name
     const location = locations.of(one)
     const head = { name, ...(location && { location }) }
     if (one.isExcluded || (selected && !selected.some((given) => isNamed(one, given)))) return [{ ...head, status: 'excluded' }]
     if (await isUnchanged(one, old)) return [{ ...head, status: 'unchanged' }]
-    if (one.problem !== undefined || !one.content) return [{ ...head, status: 'left-out', reason: one.problem ?? '' }]
+    const notBuilt = async (reason: string, failure: unknown): Promise<CheckedApplication[]> => {
+      const unsupported = unsupportedVerdict(one)
+      if (!(failure instanceof SyncFailure)) return [{ ...head, status: 'left-out', reason }]
+      const failed = { name, application: one, failure, reason, baseReason: await problemInBase(old) }
+      return [{ ...head, ...(unsupported ?? failedVerdict(failed, locations, settings.accepted)) }]
+    }
+    if (one.problem !== undefined || !one.content) return notBuilt(one.problem ?? '', one.failure)
     try {
       tools.signal?.throwIfAborted()
       const { namespace } = one.content
-      if (isDns1123Label(namespace).length > 0) throw cannotFollow(`its namespace "${namespace}" is not a valid name`)
+      if (isDns1123Label(namespace).length > 0) throw new SyncFailure(`its namespace "${namespace}" is not a valid name`)
       const unit = await units.of(one)
+      const unsupported = unsupportedVerdict(one, unit)
+      if (unsupported) return [{ ...head, ...unsupported }]
       for (const { object } of unit.dependencies) lent.add(`${object.kind}/${object.metadata.namespace}/${object.metadata.name}`)
       const earlier = old?.content && oldUnits && { application: old, unit: () => oldUnits.of(old) }
-      const change = await changeOf({ application: one, unit: async () => unit }, earlier, settings)
+      const base = previous && { discovery: previous, unit: await earlier?.unit().catch(ignoreInput) }
+      const absent = one.declaration && absentNamespaces(one, { discovery: current, unit }, base)
+      const change = await changeOf({ application: one, unit: async () => unit, absentNamespaces: absent }, earlier, settings)
       const result = await checkChange(
         change,
         settings.checkIn(namespace, unit.release !== undefined || unit.objects.some(isWorkload), name),
@@ -106,8 +125,11 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
       const unfollowed = late.filter(
         (object) => !current.applications.some(({ name }) => name === applicationName(object)) && one.content?.charts?.length,
       )
+      // A chart that uses `lookup` may render nothing, and still install objects.
+      const isEmpty = one.declaration && !one.content.mayBeEmpty && unit.objects.length === 0 && !(unit.release && result.objects?.length)
+      const status = isEmpty && result.outcome !== 'failed' ? emptyStatus : statusOf(result)
       return [
-        { ...head, ...statusOf(result), result: located(result, name, one, settings) },
+        { ...head, ...status, ...(result.objects && { objects: result.objects }), result: located(result, name, one, settings) },
         ...unfollowed.map((object): CheckedApplication => {
           const reason = `the chart of ${name} declares it, and a check does not follow ${deployerOf(object)} from there`
           return { ...head, name: applicationName(object), status: 'left-out', reason }
@@ -116,7 +138,7 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
     } catch (error) {
       tools.signal?.throwIfAborted()
       if (!isAboutInput(error)) throw error
-      return [{ ...head, status: 'left-out', reason: tools.workspace.withoutPaths(messageOf(error)) }]
+      return notBuilt(reasonOf(error), error)
     }
   }
 
@@ -144,6 +166,8 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
     one.result ? { ...one, result: { ...one.result, notes: one.result.notes.filter((note) => !isExplained(note)) } } : one
   return [...checked.flat().map(explained), ...removed.map(({ name }): CheckedApplication => ({ name, status: 'removed' }))]
 }
+
+const emptyStatus = { status: 'inconclusive', reason: 'it builds to no objects' } as const
 
 export const statusOf = ({ outcome, notChecked }: ManifestResult): Pick<CheckedApplication, 'status' | 'reason'> =>
   outcome === 'inconclusive' ? { status: outcome, reason: notChecked[0] ?? '' } : { status: outcome }

@@ -13,9 +13,9 @@ import type { Manifest } from '../../types.js'
 import { applicationsMax } from '../application-set.js'
 import { isAboutInput } from '../change.js'
 import { inNamespace } from '../dependencies.js'
-import { cannotFollow, listAt, textAt } from '../fields.js'
+import { cannotFollow, listAt, SyncFailure, textAt } from '../fields.js'
 import { withGuessedVariables } from '../variables.js'
-import { type Application, type Content, type Follower, newApplication } from './application.js'
+import { type Application, type Content, type Follower, newApplication, requireSupport } from './application.js'
 import { followApplication, sourcesOf } from './argo.js'
 import { followApplicationSet } from './argo-set.js'
 import { fetchRepository } from './downloads.js'
@@ -55,34 +55,38 @@ const followers: Readonly<Record<string, (declaration: Manifest, follower: Follo
 export const applicationName = ({ kind, metadata }: KubeObject): string =>
   [kind.toLowerCase(), metadata.namespace || '-', metadata.name].join('/')
 
+type Outcome = Pick<Application, 'content' | 'problem' | 'failure'>
+
 export class Discovery {
   applications: Application[] = []
   readonly root: string
   readonly #settings: DiscoverySettings
-  readonly #written: WrittenObjects
+  readonly written: WrittenObjects
   readonly #objects = new WeakMap<Content, Manifest[]>()
 
   constructor(settings: DiscoverySettings) {
     this.root = settings.root
     this.#settings = settings
-    this.#written = new WrittenObjects(settings.root)
+    this.written = new WrittenObjects(settings.root)
   }
 
   /** Sets the application's `content` from `load`. If the input makes that fail, it sets `problem` instead. */
-  async fill(application: Pick<Application, 'content' | 'problem'>, load: () => Promise<Content>): Promise<void> {
+  async fill(application: Outcome, load: () => Promise<Content>): Promise<void> {
     try {
       application.content = await load()
     } catch (error) {
       this.#settings.tools.signal?.throwIfAborted()
       if (!isAboutInput(error)) throw error
       application.problem = this.#settings.tools.workspace.withoutPaths(messageOf(error))
+      if (error instanceof SyncFailure) application.failure = error
     }
   }
 
   /** Removes the excluded objects. Flux and Argo CD objects are kept, so that their applications can be listed as excluded. */
   withoutExcluded(application: Application, content: Content): Content {
     const isKept = (one: Manifest): boolean => isDeployer(one.object) || !this.#settings.excludesObject?.(application, one)
-    return { ...content, manifests: content.manifests.filter(isKept) }
+    const manifests = content.manifests.filter(isKept)
+    return manifests.length === content.manifests.length ? content : { ...content, manifests, mayBeEmpty: true }
   }
 
   /** Follows all that the root declares, apart from HelmReleases. */
@@ -156,17 +160,19 @@ export class Discovery {
 
   async #follow(application: Application): Promise<Content | undefined> {
     const declaration = application.declaration as Manifest
-    const attempt: Pick<Application, 'content' | 'problem'> = {}
+    const attempt: Outcome = {}
     await this.fill(attempt, async () => {
       const { object } = declaration
       const follow = getOwn(followers, groupKindOf(object))
       if (!follow) throw cannotFollow(`a check does not follow what ${deployerOf(object)} deploys for a ${object.kind}`)
+      requireSupport(object, application)
       const isInRoot = !application.parent?.declaration && isFluxObject(object)
       const resolved = isInRoot ? withGuessedVariables(declaration, application.guesses) : declaration
       return this.withoutExcluded(application, await follow(resolved, this.#followerOf(application)))
     })
-    if (attempt.problem !== undefined) application.problem = attempt.problem
-    return attempt.content
+    const { content, ...problem } = attempt
+    Object.assign(application, problem)
+    return content
   }
 
   #deployed(applications: readonly Application[], kind: string, namespace: string, name: string): KubeObject[] {
@@ -189,7 +195,7 @@ export class Discovery {
       application,
       tools: this.#settings.tools,
       find: (...reference) => {
-        const found = this.#deployed(neighbours, ...reference)[0] ?? only(this.#written.find(...reference))
+        const found = this.#deployed(neighbours, ...reference)[0] ?? only(this.written.find(...reference))
         if (found) this.#settings.tools.secrets.learn(found)
         return found
       },
@@ -215,7 +221,7 @@ export class Discovery {
     const address = normalizedUrl(url)
     if (remotes.includes(address)) return true
     const isSameName = remotes.some((remote) => basename(remote) === basename(address))
-    if (!isSameName && remotes.some((remote) => this.#written.addresses().has(remote))) return false
+    if (!isSameName && remotes.some((remote) => this.written.addresses().has(remote))) return false
     const exists = (given: string): boolean => /\w/.test(given) && own.has(join(root, given))
     const sources = this.applications.flatMap(({ declaration }) => (declaration ? sourcesOf(declaration.object) : []))
     const likely = sources.flatMap((one) => (exists(textAt(one, 'path') ?? '') ? normalizedUrl(textAt(one, 'repoURL') ?? '') : []))

@@ -22,13 +22,13 @@ export async function followKustomization(object: KubeObject, follower: Follower
     built.find(({ object: one }) => one.kind === kind && one.metadata.name === name && one.metadata.namespace === namespace)?.object
   const variables = variablesOf(object, (kind, name) => follower.find(kind, namespace, name) ?? ownData(kind, name))
   const manifests = built.map((one) => withCommonMetadata(substitute(one, variables, application.guesses), spec))
-  return { manifests, namespace: 'default', requiresNamespaces: true, prunes: spec['prune'] === true }
+  return { manifests, namespace: 'default', requiresNamespaces: true, prunes: spec['prune'] === true, ...policiesOf(spec) }
 }
 
 /** The Flux Operator creates a Kustomization for the `sync` of a FluxInstance. */
 export async function followInstance(object: KubeObject, follower: Follower): Promise<Content> {
   const sync = fieldsAt(object, 'spec', 'sync')
-  if (Object.keys(sync).length === 0) return { manifests: [], namespace: 'default' }
+  if (Object.keys(sync).length === 0) return { manifests: [], namespace: 'default', mayBeEmpty: true }
   const path = textAt(sync, 'path') ?? '.'
   const repository = await follower.repositoryAt(
     sync['kind'] === 'GitRepository' ? textAt(sync, 'url') : undefined,
@@ -37,7 +37,21 @@ export async function followInstance(object: KubeObject, follower: Follower): Pr
   )
   const folder = folderIn(repository, path, follower)
   const manifests = await build({ repository, folder, source: undefined }, {}, follower)
-  return { manifests, namespace: 'default', requiresNamespaces: true, prunes: true }
+  return { manifests, namespace: 'default', requiresNamespaces: true, prunes: true, ...policiesOf({}) }
+}
+
+function policiesOf({ force }: Fields): Pick<Content, 'policyOf' | 'settings'> {
+  const isMarked = (object: KubeObject, key: string, value: string): boolean =>
+    ['labels', 'annotations'].some(
+      (field) => textAt(object, 'metadata', field, `kustomize.toolkit.fluxcd.io/${key}`)?.toLowerCase() === value,
+    )
+  return {
+    settings: { force },
+    policyOf: (object) => ({
+      isKept: isMarked(object, 'prune', 'disabled'),
+      isRecreated: force === true || isMarked(object, 'force', 'enabled'),
+    }),
+  }
 }
 
 function build(source: SourceFolder, spec: Fields, { application, tools }: Follower): Promise<Manifest[]> {

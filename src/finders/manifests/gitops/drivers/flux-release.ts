@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { toYaml } from '../../../../kubernetes/api/codec/yaml-text.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import { readOutput } from '../../helm/drivers/templates.js'
-import { valueAt } from '../../objects.js'
+import { annotationList, valueAt } from '../../objects.js'
 import type { Manifest } from '../../types.js'
 import { cannotFollow, type Fields, fieldsAt, listAt, textAt, textsAt } from '../fields.js'
 import { dataOf, guess } from '../variables.js'
@@ -44,7 +44,11 @@ export async function followRelease(object: KubeObject, follower: Follower): Pro
     },
     read: renderers.length > 0 || skipsHooks ? (output, folder) => postRendered(output, folder, renderers, skipsHooks, tools) : undefined,
   }
-  return { manifests: [], charts: [chart], namespace, prunes: true }
+  return {
+    ...{ manifests: [], charts: [chart], namespace, prunes: true },
+    createsNamespace: valueAt(spec, 'install', 'createNamespace') === true,
+    policyOf: (one) => ({ isKept: annotationList(one, 'helm.sh/resource-policy').includes('keep') }),
+  }
 }
 
 /** Shortens a release name to Helm's limit of 53 characters, as Flux does. */

@@ -4,18 +4,18 @@
  * and kustomize runs with its restriction on.
  */
 import { basename, dirname, join, posix, resolve } from 'node:path'
-import { messageOf } from '../../../../base/errors.js'
+import { codeOf, messageOf } from '../../../../base/errors.js'
 import { isRecord, stringsIn } from '../../../../base/records.js'
 import { buildKustomization, kustomizationNames } from '../../../../cluster/threads/handle/drivers/kustomize.js'
 import { locatedInSources } from '../../../../cluster/threads/handle/drivers/kustomize-sources.js'
 import { isRemote } from '../../../../cluster/threads/handle/drivers/kustomize-tree.js'
 import { manifestMiBMax, readText } from '../../../../cluster/threads/handle/drivers/manifests.js'
-import { parseYamlDocuments } from '../../../../kubernetes/api/codec/yaml.js'
 import { toYaml } from '../../../../kubernetes/api/codec/yaml-text.js'
 import type { Assumptions } from '../../input/assumptions.js'
 import type { Manifest } from '../../types.js'
-import { cannotFollow, type Fields, fieldsAt, listAt, textAt } from '../fields.js'
+import { cannotFollow, type Fields, fieldsAt, listAt, type Place, placedAt, SyncFailure, textAt } from '../fields.js'
 import { inflate } from './inflate.js'
+import { placeOfFailure } from './kustomize-failure.js'
 import { isWithin, type Repository } from './repository.js'
 import type { Tools } from './tools.js'
 import { Staging } from './workspace.js'
@@ -26,6 +26,8 @@ export interface Build {
   /** Changes the fields of the folder's kustomization. They are undefined if it has none. */
   readonly edit?: (fields: Fields | undefined) => Fields
   readonly assumed: Assumptions
+  /** Set if the builder cannot run Helm. It is the reason that follows "has helmCharts, ". */
+  readonly refusesCharts?: string
 }
 
 export const kustomizationOf = (repository: Repository, folder: string): string | undefined =>
@@ -35,7 +37,12 @@ export const kustomizationOf = (repository: Repository, folder: string): string 
 export async function kustomize(build: Build, tools: Tools): Promise<Manifest[]> {
   const copy = new KustomizeCopy(build, tools)
   await copy.addFolder(build.folder, build.edit)
-  return buildCopy(copy.staging, build.repository.nameOf(build.folder), tools)
+  return buildCopy(copy.staging, build.repository.nameOf(build.folder), tools).catch((error: unknown) => {
+    if (!(error instanceof SyncFailure)) throw error
+    // kustomize's exit code does not tell a failed download from a mistake.
+    if (copy.downloads) throw cannotFollow(error.message)
+    throw new SyncFailure(error.message, placeOfFailure(error.message, copy.staging, build))
+  })
 }
 
 /** Builds the kustomization.yaml in `folder` of the staged files. */
@@ -43,7 +50,12 @@ export function buildCopy(staging: Staging, folder: string, tools: Tools): Promi
   const { workspace } = tools
   return workspace.once(['kustomize', folder, staging.digest()], async () => {
     const copy = join(workspace.write(staging), folder)
-    const output = await tools.limitPrograms(() => buildKustomization(folder, manifestMiBMax, tools.signal, copy))
+    const output = await tools
+      .limitPrograms(() => buildKustomization(folder, manifestMiBMax, tools.signal, copy))
+      .catch((error: unknown) => {
+        const hasExited = codeOf(error) === 'InvalidManifest' && typeof Object(Object(error).cause).code === 'number'
+        throw hasExited ? new SyncFailure(messageOf(error)) : error
+      })
     const file = join(copy, 'kustomization.yaml')
     return locatedInSources(file, await readText(output, file, { origin: `the output of "${folder}"`, isSaved: true }))
   })
@@ -57,6 +69,8 @@ const fileFields = ['path', 'paths', 'files', 'env', 'envs', 'crds', 'configurat
 
 class KustomizeCopy {
   readonly staging = new Staging()
+  /** Whether kustomize will download a resource. */
+  downloads = false
   readonly #build: Build
   readonly #tools: Tools
   readonly #visited = new Set<string>()
@@ -71,9 +85,12 @@ class KustomizeCopy {
     // kustomize reports a cycle itself.
     if (this.#visited.size === this.#visited.add(folder).size) return
     const file = kustomizationOf(repository, repository.require(folder))
-    if (!file && !edit) throw cannotFollow(`"${repository.nameOf(folder)}" has no kustomization.yaml`)
-    const written = file === undefined ? undefined : fieldsAt(this.#documentsOf(file)[0])
+    if (!file && !edit) throw new SyncFailure(`"${repository.nameOf(folder)}" has no kustomization.yaml`)
+    const written = file === undefined ? undefined : fieldsAt(repository.readDocuments(file)[0])
     const { helmCharts: _charts, helmGlobals: _globals, ...given } = edit?.(written) ?? written ?? {}
+    const { refusesCharts } = this.#build
+    if (file && refusesCharts && listAt(written, 'helmCharts').length > 0)
+      throw new SyncFailure(`"${repository.nameOf(file)}" has helmCharts, ${refusesCharts}`, repository.placeOf('helmCharts', file))
     const fields: Fields = {}
     for (const [name, value] of Object.entries(given)) fields[name] = await this.#copyField(folder, name.toLowerCase(), value)
     const charts = await inflate(repository, folder, written ?? {}, this.#tools)
@@ -93,14 +110,11 @@ class KustomizeCopy {
     return posix.join(this.#build.repository.nameOf(folder), name)
   }
 
-  #documentsOf(file: string): unknown[] {
+  /** Where the folder's kustomization names an entry. Without one, the entry comes from the application's declaration. */
+  #placeOf(folder: string, entry: string): Place {
     const { repository } = this.#build
-    const text = repository.readText(file)
-    try {
-      return parseYamlDocuments(text).map(({ value }) => value)
-    } catch (error) {
-      throw cannotFollow(`"${repository.nameOf(file)}" cannot be read: ${messageOf(error)}`)
-    }
+    const file = kustomizationOf(repository, folder)
+    return file && repository.readText(file).includes(entry) ? repository.placeOf(entry, file) : { field: ['spec'] }
   }
 
   /** Copies what the field names, and returns its value for the copy. */
@@ -120,13 +134,17 @@ class KustomizeCopy {
     const path = resolve(folder, entry)
     if (isRemote(entry) && !repository.has(path)) {
       if (this.#tools.offline) throw cannotFollow(`kustomize would download ${entry}, and the check is offline`)
+      this.downloads = true
       return [entry]
     }
+    const place = (): Place => this.#placeOf(folder, entry)
+    placedAt(place, () => repository.require(path))
     if (repository.hasFolder(path)) {
+      if (!kustomizationOf(repository, path)) throw new SyncFailure(`"${repository.nameOf(path)}" has no kustomization.yaml`, place())
       await this.addFolder(path)
       return [posix.relative(`/${repository.nameOf(folder)}`, `/${repository.nameOf(path)}`) || '.']
     }
-    const configurations = isPlugin ? this.#documentsOf(path) : []
+    const configurations = isPlugin ? repository.readDocuments(path) : []
     if (configurations.some((one) => textAt(one, 'apiVersion')?.startsWith('viaduct.ai/'))) {
       assumed.assume('encrypted-value', 'The Secrets of these KSOPS generators are made elsewhere', repository.nameOf(path))
       return []
@@ -143,6 +161,7 @@ class KustomizeCopy {
       return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, this.#copyFiles(folder, key.toLowerCase(), one)]))
     if (typeof value !== 'string' || !fileFields.includes(name)) return value
     if (isRemote(value) && this.#tools.offline) throw cannotFollow(`kustomize would download ${value}, and the check is offline`)
+    this.downloads ||= isRemote(value)
     // A generator's file can be given as KEY=PATH.
     const [key = '', entry = value] = name === 'files' ? (/^([^=]*=)(.*)$/s.exec(value)?.slice(1) ?? []) : []
     // Fields with these names can also hold other things, such as a field path or a label, so leave a value alone if no such file exists.

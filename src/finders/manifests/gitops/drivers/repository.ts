@@ -5,8 +5,10 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { manifestMiBMax } from '../../../../cluster/threads/handle/drivers/manifests.js'
+import { parseYamlDocuments, YamlError, YamlLimitError } from '../../../../kubernetes/api/codec/yaml.js'
 import { readTextFile } from '../../../../kubernetes/client/drivers/user-file.js'
-import { cannotFollow } from '../fields.js'
+import type { SourceLocation } from '../../types.js'
+import { cannotFollow, SyncFailure } from '../fields.js'
 
 export function isWithin(folder: string, path: string): boolean {
   const way = relative(folder, path)
@@ -60,8 +62,35 @@ export class Repository {
   /** Returns `path` if has() accepts it, and otherwise throws 'InvalidManifest'. */
   require(path: string): string {
     if (this.has(path)) return path
-    const isMissing = isWithin(this.root, path) && !existsSync(path)
-    throw cannotFollow(`"${this.nameOf(path)}" ${isMissing ? 'does not exist' : 'is outside the repository'}`)
+    const name = this.nameOf(path)
+    if (!isWithin(this.root, path) || existsSync(path)) throw cannotFollow(`"${name}" is outside the repository`)
+    if (this.#submodules().some((folder) => isWithin(folder, path))) throw cannotFollow(`"${name}" is missing from a submodule`)
+    throw new SyncFailure(`"${name}" does not exist`)
+  }
+
+  /** A checkout may have left these folders empty. */
+  #submodules(): string[] {
+    const file = join(this.root, '.gitmodules')
+    const text = this.hasFile(file) ? readFileSync(file, 'utf8') : ''
+    return [...text.matchAll(/^\s*path\s*=\s*(.*\S)/gm)].map(([, folder = '']) => join(this.root, folder))
+  }
+
+  /** The documents of a YAML or JSON file. */
+  readDocuments(path: string): unknown[] {
+    const text = this.readText(path)
+    try {
+      return parseYamlDocuments(text).map(({ value }) => value)
+    } catch (error) {
+      if (!(error instanceof YamlError)) throw error
+      const reason = `"${this.nameOf(path)}" cannot be read: ${error.message}`
+      throw error instanceof YamlLimitError ? cannotFollow(reason) : new SyncFailure(reason, { file: path, line: error.line ?? 1 })
+    }
+  }
+
+  /** The first line of a file that has `text`, not counting comments. */
+  placeOf(text: string, file: string): SourceLocation {
+    const lines = this.readText(file).split('\n')
+    return { file, line: lines.findIndex((line) => line.replace(/(^|\s)#.*/, '').includes(text)) + 1 || 1 }
   }
 
   read(path: string): Buffer {
@@ -79,7 +108,7 @@ export class Repository {
 
   /** Yields the files and folders below a folder, sorted by name. It descends only where `enters` is true, and never follows a link. */
   *walk(folder: string, enters: (folder: string) => boolean = () => true): Generator<{ path: string; isFolder: boolean }> {
-    if (!statSync(this.require(folder)).isDirectory()) throw cannotFollow(`"${this.nameOf(folder)}" is not a folder`)
+    if (!statSync(this.require(folder)).isDirectory()) throw new SyncFailure(`"${this.nameOf(folder)}" is not a folder`)
     for (const name of readdirSync(folder).sort()) {
       if (name === '.git') continue
       const path = join(folder, name)

@@ -13,7 +13,7 @@ import { checkObjectCount } from '../../check.js'
 import { readOutput } from '../../helm/drivers/templates.js'
 import { isFluxObject } from '../../input/gitops.js'
 import type { Manifest } from '../../types.js'
-import { cannotFollow } from '../fields.js'
+import { cannotFollow, SyncFailure } from '../fields.js'
 import { type Application, newApplication } from './application.js'
 import { chartIn } from './charts.js'
 import { Discovery, type DiscoverySettings, plainRoot } from './discovery.js'
@@ -167,7 +167,11 @@ async function addRoot(group: readonly Entry[], siblings: readonly string[], inp
       return { manifests: await kustomize({ repository, folder, assumed: application.assumed }, input.tools), namespace: input.namespace }
     if (first.isChart) {
       const release = input.tools.release(await chartIn(repository, folder, input.tools).load(), 'release-name', 'argocd')
-      return { manifests: await readOutput(release.chart, await input.tools.template(release)), namespace: 'argocd' }
+      // Whatever installs this chart may give it other values.
+      const output = await input.tools.template(release).catch((error: unknown) => {
+        throw error instanceof SyncFailure ? cannotFollow(error.message) : error
+      })
+      return { manifests: await readOutput(release.chart, output), namespace: 'argocd' }
     }
     const files = group.map(({ file }) => file)
     for (const file of [...files, ...siblings]) application.files.add(repository.require(file))

@@ -1,10 +1,13 @@
 /** The workspace, concurrency limits and Helm settings that all applications of one check share while they are built. */
 import { availableParallelism } from 'node:os'
+import { isAbsolute } from 'node:path'
+import { messageOf } from '../../../../base/errors.js'
 import { createLimiter, type Limiter } from '../../../../base/limiter.js'
 import { type HelmRelease, helmTemplate } from '../../../../cluster/threads/handle/drivers/helm.js'
 import type { SecretValues } from '../../../../faults/verdicts/secrets.js'
-import { helmSettings } from '../../helm/drivers/templates.js'
+import { helmSettings, templateFile } from '../../helm/drivers/templates.js'
 import type { ClusterChoice } from '../../served-apis.js'
+import { SyncFailure, textAt } from '../fields.js'
 import { Workspace } from './workspace.js'
 
 export interface ToolSettings extends ClusterChoice {
@@ -45,6 +48,16 @@ export class Tools {
 
   /** The output of `helm template`. The paths in a release are named after their contents, so equal releases share one run. */
   template(release: HelmRelease): Promise<string> {
-    return this.workspace.once(['template', { ...release, signal: undefined }], () => this.limitPrograms(() => helmTemplate(release)))
+    const render = (): Promise<string> => helmTemplate(release).catch((error: unknown) => Promise.reject(asSyncFailure(error, release)))
+    return this.workspace.once(['template', { ...release, signal: undefined }], () => this.limitPrograms(render))
   }
+}
+
+/** If Helm has refused the chart, returns that failure at the innermost template that Helm names. */
+export function asSyncFailure(error: unknown, { chart }: HelmRelease): unknown {
+  const output = textAt(error, 'details', 'output')
+  if (output === undefined) return error
+  const [, template, line] = [...output.matchAll(/([^\s("]+\/templates\/[^\s:)"]+)(?::(\d+))?/g)].at(-1) ?? []
+  const file = template && templateFile(chart, template)
+  return new SyncFailure(messageOf(error), file && isAbsolute(file) ? { file, line: Number(line ?? 1) } : undefined, true)
 }

@@ -7,6 +7,7 @@ import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import { isHook } from '../../../../kubernetes/api/meta/release-hooks.js'
 import { type CheckInput, decrypted } from '../../check.js'
 import type { loadRecorder } from '../../helm/drivers/load.js'
+import type { Sync } from '../../input/sync-policy.js'
 import { unknownFields } from '../../input/unknown-values.js'
 import { annotationOf, identityOf, isManifestOf, isWorkload } from '../../objects.js'
 import { needsOf } from '../../references.js'
@@ -14,12 +15,13 @@ import type { Manifest, ManifestFinding } from '../../types.js'
 import type { Change } from '../change.js'
 import { permitsRequests } from '../dependencies.js'
 import { fieldsAt, listAt, textAt, textsAt } from '../fields.js'
-import type { Application } from './application.js'
+import { type Application, guessesOf } from './application.js'
 import type { Unit } from './unit.js'
 
 export interface Revision {
   readonly application: Application
   unit(): Promise<Unit>
+  readonly absentNamespaces?: ReadonlyMap<string, string> | undefined
 }
 
 export interface Recorder {
@@ -41,7 +43,7 @@ export async function changeOf(now: Revision, before: Revision | undefined, reco
       previous: () => inputOf(before, undefined, recorder),
       upgrade: isReplaced ? undefined : () => inputOf(before, now, recorder),
     },
-    isRecreated: (finding) => isForced(finding, now.application, unit),
+    isRecreated: (finding) => isRecreated(finding, now.application, unit),
     doubtOf: (finding) => doubtOf(finding, now.application, unit),
   }
 }
@@ -53,7 +55,7 @@ async function inputOf(first: Revision, next: Revision | undefined, recorder: Re
   const comparable = (unit: Unit): Unit => (isMixed ? { ...unit, applied: unit.rendered, release: undefined } : unit)
   const from = comparable(units[0])
   const to = units[1] && comparable(units[1])
-  const { application } = next ?? first
+  const { application, absentNamespaces } = next ?? first
   const manifests = manifestsOf(first.application, from)
   const upgradeTo = to && manifestsOf(application, { ...to, dependencies: [...to.dependencies, ...noLongerNeeded(from, to)] })
   const input: CheckInput = {
@@ -62,6 +64,9 @@ async function inputOf(first: Revision, next: Revision | undefined, recorder: Re
     prunes: application.content?.prunes,
     deployers: application.declaration ? 'resolved' : 'followed',
     requiresNamespaces: application.content?.requiresNamespaces,
+    sync: syncOf(first.application),
+    upgradeSync: next && syncOf(application),
+    absentNamespaces,
     remarks: remarksOf(application),
   }
   if (!from.release) return input
@@ -71,6 +76,9 @@ async function inputOf(first: Revision, next: Revision | undefined, recorder: Re
   const recordChart = await recorder.loadRecorder()
   return { ...input, recording: await recordChart(install, upgrade, recorder.kubernetesVersion, recorder.steps) }
 }
+
+const syncOf = ({ content }: Application): Sync | undefined =>
+  content?.policyOf && { policyOf: content.policyOf, isArgo: content.isSynced === true }
 
 /**
  * Returns the dependencies of `from` that `to` no longer needs, which stay in the cluster during the upgrade. If the pods still need a
@@ -124,10 +132,6 @@ function asSynced(manifests: readonly Manifest[], application: KubeObject | unde
   })
 }
 
-/** The guessed values of an application and of its ancestors, because a parent's guess can end up in the application's objects. */
-const guessesOf = (application: Application | undefined): [string, string][] =>
-  application ? [...application.guesses, ...guessesOf(application.parent)] : []
-
 function remarksOf({ assumed, guesses, unknownValues }: Application): CheckInput['remarks'] {
   for (const name of guesses.values()) assumed.assume('unknown-value', 'These values are not in the repository, and are made up', name)
   for (const name of unknownValues)
@@ -138,14 +142,9 @@ function remarksOf({ assumed, guesses, unknownValues }: Application): CheckInput
 const objectOf = ({ object }: ManifestFinding, { objects }: Unit): KubeObject | undefined =>
   objects.find((one) => isManifestOf(one, { kind: object.kind, metadata: object }, 'default'))
 
-/** Whether Flux or Argo CD is told to delete and create an object again if the API server refuses a change to it. */
-function isForced(finding: ManifestFinding, { declaration }: Application, unit: Unit): boolean {
-  const options = textsAt(declaration?.object, 'spec', 'syncPolicy', 'syncOptions')
-  if (declaration?.object.kind !== 'Kustomization') return options.includes('Force=true') && options.includes('Replace=true')
-  const marks = ['labels', 'annotations'].map((field) =>
-    textAt(objectOf(finding, unit), 'metadata', field, 'kustomize.toolkit.fluxcd.io/force'),
-  )
-  return fieldsAt(declaration.object, 'spec')['force'] === true || marks.some((mark) => mark?.toLowerCase() === 'enabled')
+function isRecreated(finding: ManifestFinding, { content }: Application, unit: Unit): boolean {
+  const object = objectOf(finding, unit)
+  return object !== undefined && content?.policyOf?.(object).isRecreated === true
 }
 
 /** Returns an explanation if the API server or Helm may have refused the object only because of a guessed or missing value. */

@@ -71,11 +71,11 @@ export class Units {
 
   /** A digest of the application's own content. It covers a Flux or Argo CD object only if there is a CRD to validate that object. */
   ownDigest(application: Application): string {
-    const { charts = [], manifests, ...settings } = application.content as Content
+    const { charts = [], manifests, policyOf: _, ...settings } = application.content as Content
     const all = [...manifests, ...this.#others(application)]
     const defined = new Set(all.flatMap(({ object }) => (isDefinition(object) ? shared.definedKind(object) : [])))
     const own = manifests.filter(({ object }) => !shared.isDeclaration(object) || defined.has(groupKindOf(object)))
-    return digestOf([digestsOf(own), charts.map(({ digest }) => digest), settings])
+    return digestOf([digestsOf(own), charts.map(({ digest }) => digest), settings, [...application.unsupported]])
   }
 
   /** A digest of every object that the application could depend on. Unlike dependenciesDigest(), it renders no chart. */

@@ -6,7 +6,7 @@ import { orNone } from '../../../../cluster/threads/handle/drivers/kustomize-tre
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import { parseManifestText } from '../../../../kubernetes/client/manifest-text.js'
 import { normalizedUrl } from './git.js'
-import { Repository } from './repository.js'
+import { isWithin, Repository } from './repository.js'
 
 /** Limits the search, because without Git the root can be a whole home directory. Objects beyond the limit count as missing. */
 const foldersMax = 5_000
@@ -15,7 +15,7 @@ export class WrittenObjects {
   readonly #root: string
   readonly #parsed = new Map<string, KubeObject[]>()
   #addresses: Set<string> | undefined
-  #texts: readonly string[] | undefined
+  #files: readonly { readonly path: string; readonly text: string }[] | undefined
 
   constructor(root: string) {
     this.#root = root
@@ -24,30 +24,34 @@ export class WrittenObjects {
   /** The addresses of the repositories that Flux and Argo CD objects name, as normalizedUrl() writes them. */
   addresses(): ReadonlySet<string> {
     this.#addresses ??= new Set(
-      this.#allTexts()
-        .flatMap((text) => text.match(/(?<=\b(url|repoURL): *["']?)[^\s"',}]+/g) ?? [])
+      this.#allFiles()
+        .flatMap(({ text }) => text.match(/(?<=\b(url|repoURL): *["']?)[^\s"',}]+/g) ?? [])
         .map(normalizedUrl),
     )
     return this.#addresses
   }
 
-  /** The text of every YAML file. */
-  #allTexts(): readonly string[] {
+  /** Every YAML file. */
+  #allFiles(): readonly { readonly path: string; readonly text: string }[] {
     const repository = new Repository(this.#root)
     let folders = 0
     const enters = (folder: string): boolean => !/^(\.|node_modules$)/.test(basename(folder)) && ++folders <= foldersMax
-    this.#texts ??= orNone(() => [...repository.walk(this.#root, enters)])
+    this.#files ??= orNone(() => [...repository.walk(this.#root, enters)])
       .filter(({ path, isFolder }) => !isFolder && /\.ya?ml$/.test(path))
-      .flatMap(({ path }) => orNone(() => [repository.readText(path)]))
-    return this.#texts
+      .flatMap(({ path }) => orNone(() => [{ path, text: repository.readText(path) }]))
+    return this.#files
+  }
+
+  hasOutside(folders: readonly string[], kind: string, name: string): boolean {
+    return this.find(kind, '', name, folders).length > 0
   }
 
   /** Returns the matching objects. An object without a namespace matches too, because a kustomization may give it one. */
-  find(kind: string, namespace: string, name: string): KubeObject[] {
+  find(kind: string, namespace: string, name: string, without: readonly string[] = []): KubeObject[] {
     const kindLine = new RegExp(`^kind: *["']?${kind.replace(/\W/g, '')}\\b`, 'm')
-    return this.#allTexts()
-      .filter((text) => text.includes(name) && kindLine.test(text))
-      .flatMap((text) => {
+    return this.#allFiles()
+      .filter(({ path, text }) => text.includes(name) && kindLine.test(text) && !without.some((folder) => isWithin(folder, path)))
+      .flatMap(({ text }) => {
         if (!this.#parsed.has(text))
           this.#parsed.set(
             text,

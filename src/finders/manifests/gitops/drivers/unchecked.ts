@@ -1,0 +1,70 @@
+/** The results of an application that is not rehearsed, because it cannot be built or has what the check does not model. */
+import { formatPath } from '../../../../base/schema.js'
+import { describeObject } from '../../../../faults/verdicts/invariants/cluster-state.js'
+import { some } from '../../../../faults/verdicts/report/parts.js'
+import { Acceptance, entriesFor } from '../../accepted.js'
+import { causeDigest, findingId, wordsOf } from '../../finding-id.js'
+import { deployerOf } from '../../input/gitops.js'
+import { referenceOf } from '../../objects.js'
+import type { AcceptedManifestFinding, ManifestFinding } from '../../types.js'
+import type { CheckedApplication } from '../combine.js'
+import type { SyncFailure } from '../fields.js'
+import { type Application, guessesOf } from './application.js'
+import type { Locations } from './locations.js'
+import type { Unit } from './unit.js'
+
+type Verdict = Omit<CheckedApplication, 'name' | 'location'>
+
+/** Undefined if the check models all that the application uses. */
+export function unsupportedVerdict({ unsupported, content }: Application, unit?: Unit): Verdict | undefined {
+  const ofObjects = (unit?.objects ?? []).flatMap((object) =>
+    (content?.policyOf?.(object).unsupported ?? []).map((name) => `${name} of ${describeObject(object)}`),
+  )
+  const names = [...unsupported.keys(), ...ofObjects]
+  return names.length > 0 ? { status: 'inconclusive', reason: `the check does not model ${some(names)}` } : undefined
+}
+
+export interface Failed {
+  /** The application's name in the result. */
+  readonly name: string
+  readonly application: Application
+  readonly failure: SyncFailure
+  /** The failure's message, without the workspace's paths. */
+  readonly reason: string
+  /** Why the base revision's application could not be built, if it could not. */
+  readonly baseReason: string | undefined
+}
+
+/** The failure is a finding. If that is accepted or the base has it too, the application is still not checked, and so does not pass. */
+export function failedVerdict(failed: Failed, locations: Locations, accepted: readonly AcceptedManifestFinding[]): Verdict {
+  const { name, application, failure, reason, baseReason } = failed
+  const guessed = guessesOf(application)
+  const hasUnknownValues = guessed.length + application.unknownValues.length > 0
+  if ((failure.dependsOnValues && hasUnknownValues) || guessed.some(([value]) => reason.includes(value)))
+    return { status: 'left-out', reason }
+  const declared = application.declaration?.object
+  const { place } = failure
+  const field = 'field' in place && declared ? place.field : []
+  const rule = 'sync-failed'
+  const object = declared ? referenceOf(declared) : { kind: 'Kustomization', namespace: '', name: application.name }
+  const causeOf = (text: string): string | undefined => causeDigest(rule, wordsOf(text))
+  const finding: ManifestFinding = {
+    ...{ id: findingId({ rule, object, cause: causeOf(reason) }), rule, object, field: formatPath(field), application: name },
+    message: `${declared ? `${deployerOf(declared)} cannot sync` : 'kustomize cannot build'} it: ${reason}`,
+    location: ('file' in place ? locations.own(place) : undefined) ?? locations.of(application, field) ?? { file: application.name },
+    remedy: 'Correct the file as the message asks.',
+    ...{ story: [], seeds: [], replay: { seed: '1', seeds: 1 }, timeline: 0, workloads: [] },
+  }
+  const acceptedFor = new Acceptance(entriesFor(name, accepted), [finding]).reasonFor(finding)
+  const isInBase = baseReason !== undefined && causeOf(baseReason) === causeOf(reason)
+  const isOpen = acceptedFor === undefined && !isInBase
+  return {
+    ...(isOpen ? { status: 'failed' } : { status: 'left-out', reason }),
+    result: {
+      outcome: isOpen ? 'failed' : 'inconclusive',
+      findings: [{ ...finding, ...(acceptedFor !== undefined && { accepted: acceptedFor }), ...(isInBase && { isInBase }) }],
+      accepted: entriesFor(name, accepted).map((entry) => ({ ...entry, status: 'untested', gap: 'an application could not be built' })),
+      ...{ checked: [], notChecked: [], notes: [], assumed: [], workloads: [], nodes: 0, zones: 0, seeds: [], timelines: [] },
+    },
+  }
+}

@@ -1,0 +1,4 @@
+/** How a check treats the fields of Flux's objects. */
+import type { Classification } from './classification.js'
+
+export const fluxKinds: Readonly<Record<string, Classification>> = {}
