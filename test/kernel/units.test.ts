@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
-import { decodeEnvelope, encodeEnvelope } from '../../src/kernel/codec.js'
+import { decodeEnvelope, digestOf, encodeEnvelope } from '../../src/kernel/codec.js'
 import type { Envelope } from '../../src/kernel/envelope.js'
 import { createMailbox, laneOf } from '../../src/kernel/mailbox.js'
 import { createStreamEnd, type StreamHandle } from '../../src/kernel/stream-end.js'
@@ -21,8 +21,7 @@ t.test('JSON values survive encoding and decoding', async (t) => {
       const plain = JSON.parse(JSON.stringify(params)) as unknown
       const envelope: Envelope = { type: 'cast', method: 'm', params: plain, trace: { clock: [1, 2] } }
       const back = decodeEnvelope(encodeEnvelope(envelope)) as typeof envelope
-      // msgpackr renames the key `__proto__`, which prevents prototype pollution.
-      return JSON.stringify(plain).includes('__proto__') || JSON.stringify(back.params) === JSON.stringify(plain)
+      return JSON.stringify(back.params) === JSON.stringify(plain)
     }),
   )
   t.throws(() => decodeEnvelope(new Uint8Array([9, 1, 2])), { code: 'BadMessage' })
@@ -57,6 +56,22 @@ t.test('every envelope type survives encoding and decoding', async (t) => {
     { type: 'close', id: 1, side: 'acceptor', error, trace },
   ]
   for (const envelope of envelopes) t.strictSame(decodeEnvelope(encodeEnvelope(envelope)), envelope, envelope.type)
+})
+
+t.test('data that msgpackr would change or refuse survives', async (t) => {
+  const long = 'x'.repeat(100)
+  const values = {
+    'the key __proto__': JSON.parse('{"__proto__": {"isAdmin": true}, "__proto_": 1}'),
+    'constructor with toJSON': { constructor: 'a', toJSON: 'b' },
+    'a byte order mark': { [`\ufeff${long}`]: [`\ufeff${long}`, '\uffff', '\uffff__proto__'] },
+    '70,000 keys': Object.fromEntries(Array.from({ length: 70_000 }, (_, i) => [`k${i}`, i])),
+  }
+  for (const [name, value] of Object.entries(values)) {
+    const params = { value, bytes: new Uint8Array([1, 2]) }
+    const back = decodeEnvelope(encodeEnvelope({ type: 'cast', method: 'm', params, trace: { clock: [] } })).params
+    t.ok(JSON.stringify(back.value) === JSON.stringify(value), name)
+    t.same([[...back.bytes], back.value.isAdmin, digestOf(value).length], [[1, 2], undefined, 16])
+  }
 })
 
 t.test('vector clocks survive encoding and decoding', async () => {

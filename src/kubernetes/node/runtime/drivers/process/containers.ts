@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { CodedError } from '../../../../../base/errors.js'
 import type { ClientName } from '../../../../../base/machine/client-trial.js'
 import { homeDirectory } from '../../../../../base/machine/host-tools.js'
+import { put } from '../../../../../base/records.js'
 import { describeStandIn, findImage, qualifiedImage, resolveImage } from '../../images.js'
 import type { ContainerConfig, ExecOptions, PulledImage, SandboxConfig } from '../../runtime.js'
 import type { ControlGroups } from '../cgroups.js'
@@ -211,7 +212,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
       HOSTNAME: sandbox.config.hostname,
       ...(config.tty ? { TERM: 'xterm' } : {}),
     }
-    for (const { name, value } of config.env) env[name] = value
+    for (const { name, value } of config.env) put(env, name, value)
     env['PATH'] = withoutLaunchers(env['PATH'] ?? '', launchers, programs)
     env[markerVariable] = `${this.options.cluster}/${entry.id}`
     if (this.options.level.name === 'plain') env['TROUPE_ROOT'] = entry.directory
