@@ -1,11 +1,12 @@
 /** The process of `hunt --service`, and the proxy through which the operator calls it. No cluster runs here. */
 import { once } from 'node:events'
-import { createServer, request } from 'node:http'
-import { connect } from 'node:net'
+import { Agent, createServer, request } from 'node:http'
+import { connect, createServer as createTcpServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { isListening } from '../../../src/cluster/threads/stand-ins/drivers/server.js'
 import { openService } from '../../../src/finders/hunt/drivers/service/open.js'
+import { ServiceProxy } from '../../../src/finders/hunt/drivers/service/proxy.js'
 
 const echo = `let count = 0
 http.createServer(async (request, response) => {
@@ -95,4 +96,62 @@ t.test('a call between two runs waits for the next run, unless its sender has di
   await once(service.server, 'request')
   await restart(service)
   t.has(await waiting, { count: 1, url: '/waiting' })
+})
+
+/** A proxy before a service that records the bytes of each request, up to the body's last word. */
+async function recording(t, responseHeaders = '') {
+  const received = []
+  const server = createTcpServer((socket) => {
+    let bytes = ''
+    socket.on('data', (chunk) => {
+      bytes += chunk
+      if (!/the-end(\r\n0\r\n\r\n)?$/.test(bytes)) return
+      received.push(bytes)
+      socket.end(`HTTP/1.1 204 No Content\r\n${responseHeaders}\r\n`)
+    })
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const proxy = new ServiceProxy({ port: server.address().port, restart() {}, stop: async () => server.close() }, '127.0.0.1')
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 })
+  t.teardown(() => proxy.close())
+  await proxy.open(signal)
+  proxy.handle(proxy.forward.bind(proxy), signal)
+  const call = async (more, body = 'the-end') => {
+    const sent = request({ host: '127.0.0.1', port: proxy.port, method: 'POST', agent, maxHeaderSize: 2 ** 20, ...more })
+    const [response] = await once(sent.end(body), 'response')
+    await text(response)
+    return { sent: received.at(-1), response, isReused: sent.reusedSocket }
+  }
+  return { proxy, call, received }
+}
+
+t.test('any method is forwarded, also on a connection in use and in pieces', async (t) => {
+  const { proxy, call, received } = await recording(t)
+  for (const [i, method] of ['LIST', 'POST', 'QUERY', 'VERSION-CONTROL', 'PUT'].entries())
+    t.match(await call({ method }, 'LIST / the-end'), { sent: new RegExp(`^${method} / [^]*\\nLIST / the-end$`), isReused: i > 0 })
+  const accepted = once(proxy.server, 'connection')
+  const socket = connect(proxy.port, '127.0.0.1')
+  const [inProxy] = await accepted
+  for (const piece of ['LI', 'ST', ' ', '/a HTTP/1.1\r\ncontent-length: 11\r\n\r\n', 'X / the-end'])
+    await Promise.all([once(inProxy, 'data'), socket.write(piece)])
+  await once(socket, 'data')
+  t.match(received.at(-1), /^LIST \/a .*\nX \/ the-end$/s)
+  t.same([...proxy.problems], [])
+})
+
+t.test('large, repeated and signed headers are forwarded', async (t) => {
+  const large = 'x'.repeat(100_000)
+  const { proxy, call } = await recording(t, `x-large: ${large}\r\nlink: a\r\nlink: b\r\n`)
+  const { sent, response } = await call({ headers: { 'x-large': large, 'x-twice': ['a', 'b'] } })
+  t.ok(sent.includes(`x-large: ${large}\r\nx-twice: a\r\nx-twice: b\r\n`))
+  t.has(response.headersDistinct, { 'x-large': [large], link: ['a', 'b'] })
+  const chunked = { 'transfer-encoding': 'chunked' }
+  for (const [more, framing] of [
+    [{ headers: chunked }, 'content-length: 7'],
+    [{ headers: { ...chunked, authorization: 'AWS4 SignedHeaders=host;transfer-encoding, Signature=1' } }, 'transfer-encoding: chunked'],
+    [{ headers: chunked, path: '/?X-Amz-SignedHeaders=host%3Btransfer-encoding' }, 'transfer-encoding: chunked'],
+  ])
+    t.same((await call(more)).sent.match(/^(content-length|transfer-encoding):.*/gim), [framing])
+  await t.rejects(call({ headers: { 'x-large': large.repeat(11) } }))
+  t.match([...proxy.problems], [/more than 1 MiB of headers/])
 })

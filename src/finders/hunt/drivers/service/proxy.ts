@@ -5,20 +5,37 @@
 
 import { EventEmitter, once } from 'node:events'
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type Server, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
 import { sendRequest } from '../../../../base/machine/http-request.js'
 import type { CallHandler, HttpHeaders, HttpRequest, HttpResponse, OutsideService } from '../../service/http.js'
+import { AnyMethodConnection, restoreMethod } from './any-method.js'
 import type { ServiceCommand } from './command.js'
 
 const bodyMiBMax = 64
+/** The default limit of Go's HTTP server. */
+const headerMiBMax = 1
+const maxHeaderSize = headerMiBMax * 2 ** 20
 /** A call that has had no response for this long, while the service is idle, is assumed to be a long poll. */
 const responseMsMax = 2_000
-/** These hop-by-hop headers are dropped. All others are passed on, including Host, because a signature can cover them. */
+/** These hop-by-hop headers are dropped, unless a signature covers them. All others are passed on, including Host. */
 const connectionHeaders = ['connection', 'keep-alive', 'transfer-encoding', 'expect', 'upgrade', 'proxy-connection']
 
-const endToEnd = (headers: HttpHeaders): Record<string, string | string[] | undefined> =>
-  Object.fromEntries(Object.entries(headers).filter(([name]) => !connectionHeaders.includes(name)))
+const without = (names: readonly string[], headers: HttpHeaders): OutgoingHttpHeaders =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !names.includes(name)))
+
+/** A repeated header becomes a list. Node's `headers` would join or drop its values. */
+const headersOf = ({ headersDistinct }: IncomingMessage): HttpHeaders =>
+  Object.fromEntries(Object.entries(headersDistinct).map(([name, values = []]) => [name, values.length === 1 ? values[0] : values]))
+
+/** The words of a request's signature, which name the headers that it covers: AWS's and Google's, or one by RFC 9421 or its drafts. */
+function signedWords({ target, headers }: HttpRequest): string[] {
+  const inQuery = /[?&][\w-]*SignedHeaders=([^&]*)/i.exec(target)?.[1]?.replace(/%3B/gi, ';')
+  return [inQuery, headers['authorization'], headers['signature-input'], headers['signature']]
+    .join()
+    .toLowerCase()
+    .split(/[^a-z-]+/)
+}
 
 export class ServiceProxy implements OutsideService {
   readonly problems = new Set<string>()
@@ -39,14 +56,22 @@ export class ServiceProxy implements OutsideService {
     this.#command = command
     this.#host = host
     // Closing an idle connection could break a call that is just being sent, which would be a fault that nobody injected.
-    this.server = createServer({ keepAliveTimeout: 0, requireHostHeader: false }, (request, response) => {
+    this.server = createServer({ keepAliveTimeout: 0, requireHostHeader: false, maxHeaderSize }, (request, response) => {
       this.#open.set(response, performance.now())
+      restoreMethod(request)
       this.#serve(request, response)
         .catch(() => response.destroy())
         .finally(() => this.#open.delete(response))
     })
+    this.server.maxHeadersCount = 0
+    const [parse] = this.server.listeners('connection')
+    this.server
+      .removeAllListeners('connection')
+      .on('connection', (socket: Socket) => parse?.call(this.server, new AnyMethodConnection(socket)))
     this.server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-      if (error.code?.startsWith('HPE_') && error.code !== 'HPE_INVALID_EOF_STATE')
+      if (error.code === 'HPE_HEADER_OVERFLOW')
+        this.problems.add(`A call to the service had more than ${headerMiBMax} MiB of headers, which hunt refuses.`)
+      else if (error.code?.startsWith('HPE_') && error.code !== 'HPE_INVALID_EOF_STATE')
         this.problems.add("The operator sent something other than plain HTTP/1.1 to the service's address, such as TLS or gRPC.")
       socket.destroy()
     })
@@ -99,16 +124,20 @@ export class ServiceProxy implements OutsideService {
     return times.some((since) => performance.now() - since < responseMsMax) || (times.length > 0 && this.#command.isComputing())
   }
 
-  async forward({ method, target, headers, body }: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
+  async forward(request: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
+    const { method, target, headers, body } = request
     const { port } = this.#command
     if (port === undefined) throw new Error('The service is not running')
     this.#isFresh = false
-    const hasBody = body.length > 0 || 'transfer-encoding' in headers
-    const sent: OutgoingHttpHeaders = { ...endToEnd(headers), ...(hasBody && { 'content-length': String(body.length) }) }
+    const signed = signedWords(request)
     // Hunt reads ids and credentials in the response, so it must not be compressed.
-    if (!String(headers['authorization']).includes('accept-encoding')) delete sent['accept-encoding']
-    const response = await sendRequest({ host: '127.0.0.1', port, method, path: target, headers: sent, body, agent: false, signal })
-    return { status: response.statusCode ?? 502, headers: response.headers, body: response }
+    const dropped = [...connectionHeaders, 'accept-encoding'].filter((name) => !signed.includes(name))
+    const sent = without(dropped, headers)
+    const hasBody = body.length > 0 || 'transfer-encoding' in headers
+    if (hasBody && !sent['transfer-encoding']) sent['content-length'] = String(body.length)
+    const service = { host: '127.0.0.1', port, agent: false, maxHeaderSize }
+    const response = await sendRequest({ ...service, method, path: target, headers: sent, body, signal })
+    return { status: response.statusCode ?? 502, headers: headersOf(response), body: response }
   }
 
   async #serve(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -124,7 +153,7 @@ export class ServiceProxy implements OutsideService {
     }
     const { status, headers, body } = await (handler as CallHandler)(request, closed.signal)
     this.#open.delete(response)
-    response.writeHead(status, endToEnd(headers)).flushHeaders()
+    response.writeHead(status, without(connectionHeaders, headers)).flushHeaders()
     await pipeline(body, response)
   }
 
@@ -140,6 +169,6 @@ export class ServiceProxy implements OutsideService {
       if (size <= bodyMiBMax * 2 ** 20) chunks.push(chunk)
     }
     if (size > bodyMiBMax * 2 ** 20) return `A call to the service had a body of more than ${bodyMiBMax} MiB, which hunt refuses.`
-    return { method, target, headers, body: Buffer.concat(chunks) }
+    return { method, target, headers: headersOf(incoming), body: Buffer.concat(chunks) }
   }
 }
