@@ -287,11 +287,19 @@ t.test('the server applies priority and fairness and reports it', async (t) => {
   })
   t.match(refused, { headers: { 'retry-after': '1', 'x-kubernetes-pf-flowschema-uid': String }, text: /^Too many requests/ })
   t.equal((await harness.request('GET', '/api/v1/nodes')).status, 200, 'other users are not rejected')
+  const loadOfHers = async () =>
+    (await harness.request('GET', '/metrics')).text.match(/(?<=^apiserver_flowcontrol_current_)\w+\{flow_schema="hers".*/gm).sort()
+  const load = (executing) =>
+    Object.entries({ executing_requests: executing, executing_seats: executing, inqueue_requests: 0 }).map(
+      ([name, value]) => `${name}{flow_schema="hers",priority_level="one"} ${value}`,
+    )
+  t.same(await loadOfHers(), load(1))
   slow.end()
   await until(
     'her seat is free again',
     async () => (await harness.request('GET', '/api/v1/namespaces/default/configmaps/none', jane)).status === 404,
   )
+  t.same(await loadOfHers(), load(0))
   const { text } = await harness.request('GET', '/metrics')
   t.match(text, /apiserver_flowcontrol_rejected_requests_total\{flow_schema="hers",priority_level="one",reason="concurrency-limit"\} \d+/)
   t.match(text, /^apiserver_current_inflight_requests\{request_kind="readOnly"\} [1-9]/m)

@@ -88,6 +88,7 @@ class Fairness implements FlowControl {
     const kind = kindOfVerb(info.verb)
     let since = clock.monotonic()
     let seat: Release | undefined
+    series.arrived()
     if (level.isExempt) series.dispatched()
     else {
       const entered = this.#enter(request, flow)

@@ -6,6 +6,8 @@ const seconds = [0.0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30]
 
 /** The series of one FlowSchema at one priority level. */
 export interface FlowSeries {
+  /** The request waits for a seat, until it is dispatched or refused. */
+  arrived(): void
   /** `waitedSeconds` is omitted for an exempt level, which has no queue. */
   dispatched(waitedSeconds?: number): void
   refused(waitedSeconds: number, reason: string): void
@@ -15,6 +17,13 @@ export interface FlowSeries {
 export interface FlowMetrics {
   of(level: string, schema: string, type: 'regular' | 'watch'): FlowSeries
   gauge(levels: Iterable<Level>): void
+}
+
+/** The requests of one FlowSchema at one priority level, now. */
+interface Load {
+  readonly labels: { readonly priority_level: string; readonly flow_schema: string }
+  waiting: number
+  executing: number
 }
 
 export function createFlowMetrics(metrics: Metrics): FlowMetrics {
@@ -52,38 +61,55 @@ export function createFlowMetrics(metrics: Metrics): FlowMetrics {
     current: metrics.gauge(`${prefix}current_limit_seats`, 'current derived number of execution seats available to each priority level'),
   }
   const known = new Map<string, FlowSeries>()
-  const seriesOf = (labels: { readonly priority_level: string; readonly flow_schema: string }, type: string): FlowSeries => {
+  const loads = new Map<string, Load>()
+  const loadOf = (level: string, schema: string): Load => {
+    const key = `${level} ${schema}`
+    const load = loads.get(key) ?? { labels: { priority_level: level, flow_schema: schema }, waiting: 0, executing: 0 }
+    loads.set(key, load)
+    return load
+  }
+  const seriesOf = (load: Load, type: string): FlowSeries => {
+    const { labels } = load
     const dispatches = dispatched.series(labels)
     let waits: Pick<Histogram, 'observe'> | undefined
     const executions = execution.series({ ...labels, type })
     return {
+      arrived: () => void load.waiting++,
       dispatched(waited) {
+        load.waiting--
+        load.executing++
         dispatches.add()
         if (waited === undefined) return
         waits ??= wait.series({ ...labels, execute: 'true' })
         waits.observe(waited)
       },
       refused(waited, reason) {
+        load.waiting--
         rejected.add(1, { ...labels, reason })
         wait.observe(waited, { ...labels, execute: 'false' })
       },
-      executed: (elapsed) => executions.observe(elapsed),
+      executed(elapsed) {
+        load.executing--
+        executions.observe(elapsed)
+      },
     }
   }
   return {
     of(level, schema, type) {
       const key = `${level} ${schema} ${type}`
       let series = known.get(key)
-      if (!series) known.set(key, (series = seriesOf({ priority_level: level, flow_schema: schema }, type)))
+      if (!series) known.set(key, (series = seriesOf(loadOf(level, schema), type)))
       return series
     },
     gauge(levels) {
+      for (const { labels, waiting, executing } of loads.values()) {
+        gauges.waiting.set(waiting, labels)
+        gauges.executing.set(executing, labels)
+        gauges.seats.set(executing, labels)
+      }
       for (const { name, isExempt, set, limits } of levels) {
         if (isExempt) continue
         const labels = { priority_level: name }
-        gauges.waiting.set(set.waiting, labels)
-        gauges.executing.set(set.executing, labels)
-        gauges.seats.set(set.executing, labels)
         gauges.nominal.set(limits.nominal, labels)
         gauges.lower.set(limits.min, labels)
         gauges.upper.set(limits.max, labels)

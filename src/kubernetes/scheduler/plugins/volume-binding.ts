@@ -5,7 +5,6 @@
  */
 
 import { sleep, type TimerPurpose } from '../../../base/clock.js'
-import { exponentialBuckets } from '../../../base/metrics.js'
 import { getOwn } from '../../../base/records.js'
 import { isGateOn } from '../../api/gates/history.js'
 import { matchesLabels } from '../../api/meta/labels.js'
@@ -57,9 +56,6 @@ export const volumeBinding: PluginFactory = (handle) => {
   /** The volumes chosen for pods whose binding is in progress. */
   const taken = new Set<Choice>()
   const changes = ['Add', 'Update'] as const
-  const durations = handle.metrics
-    .histogram('scheduler_volume_scheduling_duration_seconds', "Time taken to bind a pod's claims.", exponentialBuckets(0.001, 2, 20))
-    .series({ operation: 'bind' })
   return {
     name: 'VolumeBinding',
     events: [
@@ -116,12 +112,8 @@ export const volumeBinding: PluginFactory = (handle) => {
           { namespace, subresource: 'status' },
         )
       const client = withCause(handle.client, { read: versionOf(pods, pod.pod), reason: `its pod was placed on ${node}` })
-      const startedAt = handle.clock.monotonic()
-      const observe = () => durations.observe((handle.clock.monotonic() - startedAt) / 1000)
       for (const choice of choices) await startBinding(client, choice, node)
-      const bound = untilBound(handle, pod, choices, node)
-      bound.then(observe, observe)
-      return bound
+      return untilBound(handle, pod, choices, node)
     },
     postBind: (state) => release(taken, state.read(choicesKey)),
   }
