@@ -8,6 +8,7 @@ import { describeObject } from '../../../faults/verdicts/invariants/cluster-stat
 import { matchesLabels } from '../../../kubernetes/api/meta/labels.js'
 import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
 import { queryOf } from '../../../kubernetes/api/scheduling/pod-info.js'
+import { isConfigMapKey } from '../../../kubernetes/api/validation/names.js'
 import { keysOf } from '../../../kubernetes/why/links/table/configuration.js'
 import {
   builtInNamespaces,
@@ -70,7 +71,11 @@ export function assumeMissingObjects(
     for (const source of need(object)) {
       const hasUnknownKeys = empty.has(source) || assumedObjects.includes(source)
       if (keys.size === 0 || !hasUnknownKeys) continue
-      source['data'] = { ...(source['data'] as object), ...Object.fromEntries([...keys.keys()].map((key) => [key, ''])) }
+      // An invalid key is reported in the workload that names it.
+      const valid = [...keys.keys()].filter((key) => isConfigMapKey(key).length === 0)
+      source['data'] = { ...(source['data'] as object), ...Object.fromEntries(valid.map((key) => [key, ''])) }
+      // An upgrade may need further keys.
+      delete source['immutable']
       if (empty.has(source))
         assumed.assume('filled-elsewhere', 'These are empty, and are filled by another program', describeObject(source))
     }

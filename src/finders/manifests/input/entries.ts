@@ -122,13 +122,16 @@ function hasOwnerIn(workloads: ByName, { metadata }: KubeObject): boolean {
   })
 }
 
+/** The API server shortens a `generateName` so that the name has at most this length. */
+const generatedNameMax = 63
+
 /** A copy that a new cluster accepts: without status, and without what a server assigns. `suffix` completes a `generateName`. */
 export function copyOf(given: KubeObject, defaultNamespace: string, suffix: string): KubeObject {
   // Only what affects pods is changed later, and so needs a deep copy.
   const { status: _, ...object } = isWorkload(given) ? withoutNulls(given) : affectsPods(given) ? structuredClone(given) : given
   const metadata = { ...object.metadata }
   for (const field of serverFields) delete metadata[field]
-  metadata.name ||= `${metadata.generateName}${suffix}`
+  metadata.name ||= `${String(metadata.generateName).slice(0, generatedNameMax - suffix.length)}${suffix}`
   if (isKind(given, ...clusterKinds)) delete metadata.namespace
   else metadata.namespace ||= defaultNamespace
   const copy = { ...object, metadata } as KubeObject

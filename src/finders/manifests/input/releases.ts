@@ -10,6 +10,7 @@ import { isHook } from '../../../kubernetes/api/meta/release-hooks.js'
 import { annotationList, defines, identityOf, isDefinition, isKind, namespaceObject } from '../objects.js'
 import { type ChartRecording, type LaterStep, laterSteps } from '../recording.js'
 import type { Action, RehearsalSpec, Release } from '../rehearsal-spec.js'
+import { type Adaptation, adaptationsOf, keepAdaptations } from './adaptations.js'
 import { annotatedPlan } from './annotated-plan.js'
 import { assumeMissingObjects, type Supply } from './assumed-objects.js'
 import type { Assumptions } from './assumptions.js'
@@ -128,8 +129,9 @@ export function completeReleases(plans: Plans, assumed: Assumptions): Pick<Rehea
   const { install, upgrade, later } = plans
   // An object that Helm creates in the upgrade cannot be assumed to exist earlier, because Helm would refuse to take it over.
   const ofUpgrade = clauses(objectsOf(upgrade?.entries.filter(({ isValidated }) => isValidated) ?? []), 'which only the upgrade creates')
+  const adaptations = adaptationsOf(install.entries)
   const first = supply(plans, install.entries, [...ofUpgrade, ...idleClauses(install, 'install')], [], assumed)
-  const installed: Stage = { plan: install, supply: first, history: [install], assumedObjects: first.assumedObjects }
+  const installed: Stage = { plan: install, supply: first, history: [install], assumedObjects: first.assumedObjects, adaptations }
   const next = (previous: Stage, plan: Plan | undefined, event: ReleaseEvent): Stage | undefined =>
     plan && stageAfter(plans, previous, plan, event, assumed)
   const upgraded = next(installed, upgrade, 'upgrade')
@@ -153,6 +155,7 @@ interface Stage {
   /** The plans up to and including this one, and the assumed objects of all those plans. */
   readonly history: readonly Plan[]
   readonly assumedObjects: readonly KubeObject[]
+  readonly adaptations: readonly Adaptation[]
 }
 
 function stageAfter(plans: Plans, previous: Stage, plan: Plan, event: ReleaseEvent, assumed: Assumptions): Stage {
@@ -165,8 +168,11 @@ function stageAfter(plans: Plans, previous: Stage, plan: Plan, event: ReleaseEve
   )
   const deleter = event === 'uninstall' ? 'upgrade' : event
   const gone = [...deleted].map(([identity, object]): Clause => [identity, deletionClause(object, deleter)])
+  const own = adaptationsOf(plan.entries)
   const supplied = supply(plans, [...kept, ...plan.entries], [...idleClauses(plan, event), ...gone], previous.assumedObjects, assumed)
-  return { plan, supply: supplied, history, assumedObjects: [...previous.assumedObjects, ...supplied.assumedObjects] }
+  keepAdaptations(previous.adaptations, own)
+  const assumedObjects = [...previous.assumedObjects, ...supplied.assumedObjects]
+  return { plan, supply: supplied, history, assumedObjects, adaptations: [...previous.adaptations, ...own] }
 }
 
 const idleClauses = ({ idleHooks }: Plan, event: ReleaseEvent): Clause[] =>

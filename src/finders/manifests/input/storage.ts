@@ -2,7 +2,8 @@
 
 import { isRecord } from '../../../base/records.js'
 import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
-import type { PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../../../kubernetes/api/types/core-v1.js'
+import { Quantity } from '../../../kubernetes/api/meta/quantity.js'
+import type { LimitRange, PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../../../kubernetes/api/types/core-v1.js'
 import { provisionerAnnotation } from '../disk-drivers.js'
 import { annotationOf, containersIn, isKind, isWorkload, itemsOf, podSpecOf, valueAt } from '../objects.js'
 import type { Assumptions } from './assumptions.js'
@@ -28,16 +29,17 @@ export function* neededStorage(objects: readonly KubeObject[], assumed: Assumpti
   const volumes = objects.filter((object) => isKind(object, 'PersistentVolume'))
   const classes = objects.filter((object) => isKind(object, 'storage.k8s.io/StorageClass'))
   const claims = objects.flatMap(claimsIn)
-  const mounted = objects.filter(isWorkload).flatMap(mountedClaimsOf)
+  const mounted = objects.filter(isWorkload).flatMap((workload) => mountedClaimsOf(workload, objects))
+  // Even an unused class is adapted, because its provisioner cannot change when an upgrade starts to use it.
+  for (const one of classes) {
+    const usesOwnVolumes = one['provisioner'] === 'kubernetes.io/no-provisioner' && hasClass(volumes, one.metadata.name)
+    if (!usesOwnVolumes) adaptClass(one)
+  }
   if (claims.length + mounted.length === 0) return
   assumed.assume(
     'provisioned-volume',
     'A claim without a PersistentVolume in the input gets a volume at once. Any number of nodes can mount a volume of unknown type',
   )
-  for (const one of classes) {
-    const usesOwnVolumes = one['provisioner'] === 'kubernetes.io/no-provisioner' && hasClass(volumes, one.metadata.name)
-    if (!usesOwnVolumes) adaptClass(one)
-  }
   if (!classes.some((one) => annotationOf(one, defaultAnnotation) === 'true'))
     yield storageClass({ name: 'assumed-default', annotations: { [defaultAnnotation]: 'true' } })
   for (const claim of claims) {
@@ -91,7 +93,7 @@ function claimsIn(object: KubeObject): Claim[] {
 }
 
 /** For each claim that the workload mounts by name, the claim to assume if the input lacks it. */
-function mountedClaimsOf(workload: KubeObject): KubeObject[] {
+function mountedClaimsOf(workload: KubeObject, objects: readonly KubeObject[]): KubeObject[] {
   const spec = podSpecOf(workload)
   const devices = containersIn(spec).flatMap(({ volumeDevices }) => itemsOf(volumeDevices).map(({ name }) => name))
   return itemsOf(spec.volumes).flatMap(({ name, persistentVolumeClaim: source }) => {
@@ -101,7 +103,17 @@ function mountedClaimsOf(workload: KubeObject): KubeObject[] {
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
       metadata: { namespace: workload.metadata.namespace, name: source.claimName },
-      spec: { accessModes: ['ReadWriteMany'], volumeMode, resources: { requests: { storage: '1Gi' } } },
+      spec: { accessModes: ['ReadWriteMany'], volumeMode, resources: { requests: { storage: allowedSize(workload, objects) } } },
     }
   })
+}
+
+/** A size for an assumed claim that the LimitRanges of the workload's namespace allow. */
+function allowedSize({ metadata }: KubeObject, objects: readonly KubeObject[]): unknown {
+  const ranges = objects.filter((one) => isKind(one, 'LimitRange') && one.metadata.namespace === metadata.namespace)
+  const limits = ranges.flatMap((one) => itemsOf((one as LimitRange).spec?.limits)).filter(({ type }) => type === 'PersistentVolumeClaim')
+  const bytesOf = (size: unknown): number => Quantity.tryParse(String(size))?.toNumber() ?? 0
+  const boundsOf = (bound: 'min' | 'max'): unknown[] =>
+    limits.flatMap((one) => one[bound]?.['storage'] ?? []).sort((a, b) => bytesOf(a) - bytesOf(b))
+  return boundsOf('min').at(-1) ?? boundsOf('max')[0] ?? '1Gi'
 }

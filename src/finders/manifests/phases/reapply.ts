@@ -25,7 +25,8 @@ async function reapplyOne(run: Rehearsal, workload: KubeObject): Promise<void> {
   const agreesWithAutoscaler = autoscaler && declared && declared === replicasOf(workload)
   if (!agreesWithAutoscaler) return applyAgain(run, workload, step)
   const { minReplicas = 1, maxReplicas } = autoscaler.spec
-  const replicas = declared < maxReplicas ? declared + 1 : minReplicas
+  // The load is imitated through maxReplicas, which cannot be 0.
+  const replicas = declared < maxReplicas ? declared + 1 : Math.max(1, minReplicas)
   await underLoad(run, { workload, autoscaler, replicas }, () => applyAgain(run, workload, step))
 }
 
