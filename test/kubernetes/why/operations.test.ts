@@ -17,6 +17,7 @@ import {
   resourceType,
   services,
   statefulSets,
+  storageClasses,
 } from '../../../src/kubernetes/client/resources.js'
 import { playTests, podOf } from '../../support/simulated-cluster.js'
 import { check, patch, wait, workloadOf } from './support.js'
@@ -198,6 +199,29 @@ const tests = {
     await add(given, horizontalPodAutoscalers, autoscalerOf('twin', 'sized'))
     await check(t, given, 'deploy/bare', 'Deployment:ReplicasApplied', 'gitops')
     await check(t, given, 'hpa/twin', 'stuck Deployment:AutoscalerOverlap', 'sized, twin')
+  },
+
+  async 'an autoscaler that counts the pods of another workload'(t, given) {
+    const sized = (name) => workloadOf(name, {}, requesting({ cpu: '1m' }))
+    await add(given, deployments, sized('shop'))
+    await add(given, horizontalPodAutoscalers, autoscalerOf('shop', 'shop'))
+    await check(t, given, 'deploy/shop', '')
+    const cruncher = sized('cruncher')
+    cruncher.spec.template.metadata.labels = cruncher.spec.selector.matchLabels = { app: 'shop', part: 'b' }
+    await add(given, deployments, cruncher)
+    await check(t, given, 'deploy/shop', 'Deployment:ForeignPods', 'also counts the pods of Deployment cruncher, because')
+    t.match((await given.hand.why('hpa/shop')).blockers.at(-1), { reason: 'ForeignPods', message: /cruncher/ })
+  },
+
+  async 'a claim whose pod bypasses the scheduler'(t, given) {
+    await add(given, storageClasses, { metadata: { name: 'late' }, provisioner: 'a.io/b', volumeBindingMode: 'WaitForFirstConsumer' })
+    const spec = { storageClassName: 'late', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+    await add(given, persistentVolumeClaims, { metadata: { name: 'late' }, spec })
+    const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'late' } }]
+    await add(given, pods, podOf('pinned', { volumeMounts: [{ name: 'v', mountPath: '/v' }] }, { nodeName: 'node-1', volumes }))
+    await check(t, given, 'pvc/late', 'stuck PersistentVolumeClaim:SchedulerBypassed', 'Pod pinned sets spec.nodeName')
+    await wait(given, 40)
+    await check(t, given, 'pod/pinned', 'stuck Pod:FailedMount PersistentVolumeClaim:SchedulerBypassed')
   },
 
   async 'pods that are replaced without end'(t, given) {

@@ -100,6 +100,12 @@ const causes: readonly Cause[] = [
   },
   capacity,
   {
+    reasons: ['SchedulerBypassed'],
+    field: ['nodeName'],
+    because: 'its claim waits for the scheduler, which nodeName bypasses',
+    remedy: 'Replace nodeName with a nodeSelector.',
+  },
+  {
     reasons: ['VolumeNodeAffinity', 'Unbound', 'WaitForFirstConsumer'],
     field: ['volumes'],
     because: 'a pod cannot get its volume',

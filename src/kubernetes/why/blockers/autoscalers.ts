@@ -2,6 +2,7 @@
 
 import { getOwn } from '../../../base/records.js'
 import { type ApiObject, parseApiVersion } from '../../api/meta/object.js'
+import { controllerOf } from '../../api/meta/owner-references.js'
 import type { APIService } from '../../api/types/apiregistration-v1.js'
 import type { Deployment } from '../../api/types/apps-v1.js'
 import type { HorizontalPodAutoscaler, MetricSpec } from '../../api/types/autoscaling-v2.js'
@@ -12,6 +13,7 @@ import { type Work, workOf } from '../work.js'
 import { apiServiceType } from './extensions.js'
 import { windowMs } from './fights.js'
 import {
+  apps,
   type Finding,
   followAll,
   type Inquiry,
@@ -61,14 +63,38 @@ export const autoscalerRule: Rule<HorizontalPodAutoscaler> = async (inquiry, aut
 /** For a workload that autoscalers may target. */
 export const scaledRule: Rule<ApiObject> = async (inquiry, target, object) => {
   const all = (await inquiry.list<HorizontalPodAutoscaler>(autoscalerType, object.namespace)) ?? []
-  const names = all.filter((one) => historyKey(targetOf(one)) === historyKey(object)).map(({ metadata }) => metadata.name)
+  const own = all.filter((one) => historyKey(targetOf(one)) === historyKey(object))
+  const names = own.map(({ metadata }) => metadata.name)
   if (names.length === 0) return []
   const scaled = `is scaled by HorizontalPodAutoscaler ${listed(names)}`
   const found: Finding[] = []
   if (names.length > 1)
     found.push({ object, reason: 'AutoscalerOverlap', message: `${scaled}, but only one may control its pods`, stuck: true })
+  const others = object.group === 'apps' && own.some(averagesPods) ? await otherOwners(inquiry, target as Deployment, object) : []
+  if (others.length > 0) {
+    const message = `${scaled}, which also counts the pods of ${listed(others)}, because spec.selector matches them too`
+    found.push({ object, reason: 'ForeignPods', message, note: true, field: 'spec.selector' })
+  }
   const rival = (await overwrittenReplicas(inquiry, target, object)) ?? appliedReplicas(target)
   return rival ? [...found, { object, reason: 'ReplicasApplied', message: `${scaled}, but ${rival}` }] : found
+}
+
+const averagesPods = ({ spec }: HorizontalPodAutoscaler): boolean =>
+  spec.metrics?.some(({ resource, containerResource, pods }) => resource ?? containerResource ?? pods) ?? true
+
+/** Names the other workloads, and the pods without one, that the target's selector matches. */
+async function otherOwners(inquiry: Inquiry, { metadata, spec }: Deployment, { namespace }: ObjectName): Promise<string[]> {
+  const owners = new Set<string>()
+  for (const pod of (await selectedPods(inquiry, namespace, spec?.selector)).filter(isActive)) {
+    const direct = controllerOf(pod)
+    if (direct?.uid === metadata.uid) continue
+    const set = direct?.kind === 'ReplicaSet' && (await inquiry.get({ ...apps('ReplicaSet'), namespace, name: direct.name }))
+    // Without its ReplicaSet, the pod may be the target's own.
+    if (typeof set === 'string') continue
+    const owner = (set && controllerOf(set)) || direct
+    if (owner?.uid !== metadata.uid) owners.add(owner ? `${owner.kind} ${owner.name}` : `Pod ${pod.metadata.name}`)
+  }
+  return [...owners].sort()
 }
 
 function targetOf({ metadata, spec }: HorizontalPodAutoscaler): ObjectName {

@@ -4,7 +4,20 @@ import { queryOf } from '../../api/scheduling/pod-info.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import type { StorageClass } from '../../api/types/storage-v1.js'
 import { classOfClaim, classOfVolume, isVolumeOfClaim, selectedNodeAnnotation, volumeMismatchReason } from '../../api/volumes/matching.js'
-import { core, type Finding, followAll, type Inquiry, isOverdue, lastEvent, missing, named, type Rule, withDetail } from './inquiry.js'
+import {
+  core,
+  type Finding,
+  followAll,
+  type Inquiry,
+  isActive,
+  isOverdue,
+  lastEvent,
+  listed,
+  missing,
+  named,
+  type Rule,
+  withDetail,
+} from './inquiry.js'
 import { binderWork, claimUsers, provisionerWork, volumeNamed } from './volumes.js'
 
 const classType = { group: 'storage.k8s.io', kind: 'StorageClass' }
@@ -71,7 +84,15 @@ async function withoutClass(inquiry: Inquiry, { spec }: PersistentVolumeClaim): 
 }
 
 async function firstConsumer(inquiry: Inquiry, { object }: Finding): Promise<Finding> {
-  const blockers = await followAll(inquiry, core('Pod'), await claimUsers(inquiry, object))
+  const users = await claimUsers(inquiry, object)
+  const active = users.filter(isActive)
+  // The scheduler gives a pod its node only after it has chosen one for the pod's claims.
+  if (active.length > 0 && active.every(({ spec }) => spec?.nodeName)) {
+    const pods = listed(active.map(({ metadata }) => metadata.name))
+    const message = `is not bound: its StorageClass waits for the scheduler to choose a node, but Pod ${pods} sets spec.nodeName, which bypasses the scheduler`
+    return { object, reason: 'SchedulerBypassed', message, stuck: true }
+  }
+  const blockers = await followAll(inquiry, core('Pod'), users)
   return { object, reason: 'WaitForFirstConsumer', message: 'is not bound until a pod that uses it is scheduled', blockers }
 }
 
