@@ -10,7 +10,7 @@ import { chartOf, check, configuration, definition, isHelm3, webhook } from './c
 import { object, service, workload } from './objects.js'
 import { readInput } from './read-input.js'
 import { rehearse } from './rehearse.js'
-import { annotated, claim, hook, job, secret, using } from './release-objects.js'
+import { annotated, claim, hook, job, mayCreate, secret, using } from './release-objects.js'
 import { needs } from './samples.js'
 
 const options = { ...needs('helm'), timeout: 300_000 }
@@ -134,9 +134,6 @@ const generated = (event) => [
   workload(event, using(`{{ .Release.Name }}-${event}`)),
   hook(job(`make-${event}`, { container: { args: [`--secret={{ .Release.Name }}-${event}`] } }), event),
 ]
-const maker = object('rbac.authorization.k8s.io/v1', 'Role', 'maker', {
-  rules: [{ apiGroups: [''], resources: ['secrets'], verbs: ['create'] }],
-})
 const mounting = (name, volumeMounts) =>
   workload(name, { pod: { volumes: [{ name: 'v', secret: { secretName: '{{ .Release.Name }}-db' } }] }, container: { volumeMounts } })
 /**
@@ -145,7 +142,7 @@ const mounting = (name, volumeMounts) =>
  */
 const cases = {
   'a Secret that a hook creates': [
-    [maker, ...generated('pre-install'), ...generated('post-install')],
+    [...mayCreate('secrets'), ...generated('pre-install'), ...generated('post-install')],
     undefined,
     ['never-ready post-install'],
   ],

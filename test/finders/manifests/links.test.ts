@@ -7,7 +7,7 @@ import t from 'tap'
 import { dependenciesOf } from '../../../src/finders/manifests/gitops/dependencies.js'
 import { affinity, autoscaler, budget, object, service, workload } from './objects.js'
 import { rehearse } from './rehearse.js'
-import { claim, secret, using } from './release-objects.js'
+import { claim, mayCreate, secret, using } from './release-objects.js'
 
 const check = (input, options = {}) => rehearse(input, { steps: ['install'], ...options })
 const listening = { ports: [{ name: 'http', containerPort: 8080 }] }
@@ -120,8 +120,7 @@ t.test('a missing object is a finding if an unused one could replace it, whateve
     workload('lost', { metadata: { namespace: 'defualt' } }),
   ]
   t.same((await check(input)).found, ['never-ready account', 'never-ready disk', 'never-ready keys', 'refused lost'])
-  const starter = rbac('Role', 'starter', { rules: [{ apiGroups: ['batch'], resources: ['jobs'], verbs: ['create'] }] })
-  const users = [workload('a', mounting('files')), workload('b', reading('settings', 'size')), starter]
+  const users = [workload('a', mounting('files')), workload('b', reading('settings', 'size')), ...mayCreate('jobs', 'default', 'batch')]
   t.same((await check([...input.slice(0, -1), ...users])).found, [])
 })
 
@@ -129,6 +128,46 @@ t.test('a missing Secret is a finding if its name misspells a name that more wor
   const users = (...names: string[]) => names.map((name, i) => workload(`user-${i}`, using(name)))
   t.same((await check(users('database', 'database', 'databsae'))).found, ['never-ready user-2'])
   t.same((await check(users('database', 'databsae'))).found, [], 'either could be the right one')
+})
+
+t.test('the right to create a missing Secret excuses it only if a program that can start has that right', async (t) => {
+  const asRobot = (options, pod = {}) => ({ ...options, pod: { ...options.pod, serviceAccountName: 'robot', ...pod } })
+  const mounts = {
+    pod: { volumes: [{ name: 'v', secret: { secretName: 'login' } }] },
+    container: { volumeMounts: [{ name: 'v', mountPath: '/v' }] },
+  }
+  const setUp = { initContainers: [{ name: 'set-up', image: 'example.com/set-up:1' }] }
+  const [role, bound] = mayCreate('secrets', 'robot')
+  const named = { ...role, rules: [{ ...role.rules[0], resourceNames: ['other'] }] }
+  const operator = workload('operator', asRobot({}))
+  for (const [title, input, isExcused] of [
+    ['its only holder mounts it', [role, bound, workload('web', asRobot(mounts, setUp))], false],
+    ['its only holder reads it', [role, bound, workload('web', asRobot(using('login')))], false],
+    ['the role is not bound', [role, operator, workload('web', mounts)], false],
+    ['the role is for another name', [named, bound, operator, workload('web', mounts)], false],
+    ['an init container runs first', [role, bound, workload('web', asRobot(using('login'), setUp))], true],
+    ['another workload holds it', [role, bound, operator, workload('web', mounts)], true],
+    ['a program outside the input may hold it', [role, bound, workload('web', mounts)], true],
+  ])
+    t.same((await check([secret('shop-login'), ...input])).found, isExcused ? [] : ['never-ready web'], title)
+})
+
+t.test('a missing Service is a finding if one of many similar Services is unused and has the port', async (t) => {
+  const serving = (name, port) => service(`shop-${name}`, { selector: { app: 'web' }, ports: [{ port }] })
+  const used = ['a', 'b', 'c'].flatMap((name) => [serving(name, 80), ingress(name, `shop-${name}`)])
+  const input = [workload('web'), ...used, ingress('front', 'shop')]
+  t.match((await check([...input, serving('status', 80)])).findings, [
+    { object: { name: 'front' }, message: /\(nothing uses Service shop-status\)/ },
+  ])
+  t.same((await check([...input, serving('status', 81)])).found, [], 'the unused one lacks the port')
+})
+
+t.test('a claim that waits for the scheduler is explained by the nodeName of its pod', async (t) => {
+  const late = object('storage.k8s.io/v1', 'StorageClass', 'late', { provisioner: 'a.io/b', volumeBindingMode: 'WaitForFirstConsumer' })
+  const pod = { nodeName: 'node-1', volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }
+  const db = workload('db', { pod, container: { volumeMounts: [{ name: 'v', mountPath: '/v' }] } })
+  const { findings } = await check([late, claim('data', '1Gi', { storageClassName: 'late' }), db])
+  t.match(findings, [{ rule: 'never-ready', field: 'spec.template.spec.nodeName', remedy: /nodeSelector/ }])
 })
 
 t.test('links are checked in the state after an upgrade', async (t) => {

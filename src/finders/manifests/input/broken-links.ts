@@ -10,14 +10,15 @@ import { describeObject } from '../../../faults/verdicts/invariants/cluster-stat
 import type { ApiObject, KubeObject } from '../../../kubernetes/api/meta/object.js'
 import type { ObjectName } from '../../../kubernetes/why/explanation.js'
 import type { LinkView, ResolvedLink } from '../../../kubernetes/why/links/link.js'
-import { isClusterScoped } from '../../../kubernetes/why/links/nearest.js'
+import { type Fits, fitsReference, isClusterScoped } from '../../../kubernetes/why/links/nearest.js'
+import { objectText } from '../../../kubernetes/why/links/resolve.js'
 import { keysOf } from '../../../kubernetes/why/links/table/configuration.js'
 import { describeLink, isReportable, linksFrom, typeOf, viewOf } from '../../../kubernetes/why/links/walk.js'
 import { stablePath } from '../finding-id.js'
-import { extendsServer, identityOf, isDefinition, isKind, itemsOf, referenceOf, valueAt } from '../objects.js'
+import { extendsServer, identityOf, isDefinition, isKind, referenceOf, valueAt } from '../objects.js'
 import { isRehearsed, stubOf } from '../references.js'
 import type { BrokenLink, BrokenLinks, NodeModel } from '../rehearsal-spec.js'
-import { contradictionOf, type Evidence } from './contradictions.js'
+import { contradictionOf, type Evidence, unusedAlternative } from './contradictions.js'
 import { asWritten, type Entry, isExported } from './entries.js'
 import { existsAlready } from './gitops.js'
 
@@ -100,9 +101,9 @@ function verdictOn(link: ResolvedLink, evidence: Evidence): 'mistake' | 'doubt' 
   switch (link.link.by) {
     case 'name':
     case 'uid': {
-      const isContradicted = contradictionOf(stubOf(wanted), evidence) !== undefined
+      const isContradicted = contradictionOf(stubOf(wanted), evidence, fitsOf(link, evidence)) !== undefined
       // A loosely similar name says little about an object that often comes with the cluster, such as a certificate.
-      if (isContradicted && (hasCloseMatch || (isUsuallyInInput(wanted) && couldTakeItsPlace(link, evidence)))) return 'mistake'
+      if (isContradicted && (hasCloseMatch || isUsuallyInInput(wanted))) return 'mistake'
       return isContradicted || hasCloseMatch || (effect === 'blocks' && isUsuallyInInput(wanted)) ? 'doubt' : undefined
     }
     case 'selector':
@@ -115,14 +116,19 @@ function verdictOn(link: ResolvedLink, evidence: Evidence): 'mistake' | 'doubt' 
   }
 }
 
-/** Whether one of the similarly named objects could be the link's intended target. A Service must have the port that the link names. */
-function couldTakeItsPlace({ source, path, wanted, nearest = [] }: ResolvedLink, { objects }: Evidence): boolean {
-  const find = (name: ObjectName): KubeObject | undefined => objects.find((one) => identityOf(one) === identityOf(stubOf(name)))
-  const given = valueAt(find(source), ...path.slice(0, -1), 'port')
-  const port = valueAt(given, 'number') ?? valueAt(given, 'name') ?? given
-  if (wanted.kind !== 'Service' || port === undefined || nearest.length === 0) return true
-  const ports = nearest.flatMap(({ object }) => itemsOf(valueAt(find(object), 'spec', 'ports') as { port?: number; name?: string }[]))
-  return ports.some((one) => one.port === port || one.name === port)
+function fitsOf({ source, path, wanted }: ResolvedLink, { objects }: Evidence): Fits {
+  const object = objects.find((one) => identityOf(one) === identityOf(stubOf(source)))
+  return fitsReference(wanted, valueAt(object, ...path.slice(0, -1)))
+}
+
+/** If an unused object makes the link a mistake, the link suggests that object instead of others with loosely similar names. */
+function withUnusedAlternative(link: ResolvedLink, evidence: Evidence): ResolvedLink {
+  const { wanted, nearest = [] } = link
+  if (link.link.by !== 'name' || nearest.some(({ isClose }) => isClose)) return link
+  const unused = unusedAlternative(stubOf(wanted), evidence.objects, fitsOf(link, evidence))
+  if (!unused) return link
+  const text = `nothing uses ${objectText(nameIn(unused), wanted.namespace)}`
+  return { ...link, nearest: [{ object: nameIn(unused), differs: 'name', text, isClose: false }] }
 }
 
 /**
@@ -163,7 +169,7 @@ function judge(link: ResolvedLink, evidence: Evidence): BrokenLink[] {
       field: fault?.path ?? link.path,
       cause: causeOf(link, evidence),
       isNote,
-      message: `${holder === linking ? 'In' : `${holder} ${isNote ? 'may break' : 'breaks'} a link: in`} ${linking}, ${describeLink(link)}.`,
+      message: `${holder === linking ? 'In' : `${holder} ${isNote ? 'may break' : 'breaks'} a link: in`} ${linking}, ${describeLink(verdict === 'mistake' ? withUnusedAlternative(link, evidence) : link)}.`,
       remedy: `Correct the field${nearest.length > 0 || isMissing ? ', or what it should lead to' : ''}.${elsewhere}`,
     },
   ]

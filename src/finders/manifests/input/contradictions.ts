@@ -9,9 +9,11 @@ import { stringsIn } from '../../../base/records.js'
 import { describeObject, groupKindOf } from '../../../faults/verdicts/invariants/cluster-state.js'
 import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
 import { isHook } from '../../../kubernetes/api/meta/release-hooks.js'
+import type { Fits } from '../../../kubernetes/why/links/nearest.js'
 import { keysOf } from '../../../kubernetes/why/links/table/configuration.js'
 import { builtInNamespaces, containersIn, groupOf, identityOf, isKind, isWorkload, itemsOf, podSpecOf } from '../objects.js'
 import { namedBy, needsOf } from '../references.js'
+import { creatorsOf } from './creators.js'
 
 export interface Evidence {
   /** The objects that the release writes, or keeps from an earlier release. */
@@ -28,25 +30,37 @@ export interface Evidence {
  * Returns why the missing object is probably a mistake, or undefined if it may be made elsewhere. The result is a clause that follows the
  * object's name, such as "which the input lacks, although it has Secret shop/db-pasword".
  */
-export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isExport, ownNames }: Evidence): string | undefined {
+export function contradictionOf(wanted: KubeObject, evidence: Evidence, fits?: Fits): string | undefined {
+  const { objects, atOtherTimes, isExport, ownNames } = evidence
   const { name, namespace } = wanted.metadata
   if (typeof name !== 'string') return undefined
-  const mayCreate = objects.some((one) => allowsCreating(one, wanted))
-  const hasMaker = objects.some((one) => asksFor(one, wanted) || (mayCreate && isJobThatNames(one, name)))
+  const creators = creatorsOf(wanted, objects)
+  const hasMaker = objects.some((one) => asksFor(one, wanted)) || creators.some((one) => isJobThatNames(one, name))
   if (hasMaker) return undefined
   const atOtherTime = atOtherTimes.get(identityOf(wanted))
   if (atOtherTime) return atOtherTime
   if (isExport) return undefined
   const meantNamespace = isKind(wanted, 'Namespace') && namespaceMeantBy(name, objects)
   if (meantNamespace) return `which looks like a misspelling of ${meantNamespace}`
-  const sameKind = objects.filter((one) => groupKindOf(one) === groupKindOf(wanted))
-  const siblings = sameKind.filter(({ metadata }) => metadata.namespace === namespace)
+  const siblings = objects.filter((one) => groupKindOf(one) === groupKindOf(wanted) && one.metadata.namespace === namespace)
   const although = (similar: KubeObject): string => `which the input lacks, although it has ${describeObject(similar)}`
   const misspelled = siblings.find(({ metadata }) => isMisspelling(name, metadata.name))
   if (misspelled) return although(misspelled)
   // An operator names what it creates after its custom resource, or after itself.
-  const hasOperator = (mayCreate && !isKind(wanted, 'ServiceAccount')) || objects.some((one) => isNamedAfter(name, one))
+  const hasOperator = (creators.length > 0 && !isKind(wanted, 'ServiceAccount')) || objects.some((one) => isNamedAfter(name, one))
   if (hasOperator || isKind(wanted, 'Namespace')) return undefined
+  const unused = unusedAlternative(wanted, objects, fits)
+  if (unused) return although(unused)
+  const commoner = commonerSpelling(wanted, objects)
+  if (commoner) return `which the input lacks, and which looks like a misspelling of ${commoner}, a name that more workloads use`
+  return namespace && ownNames.has(name) ? 'which is named after the release, but is not in the chart' : undefined
+}
+
+/** Returns an object that nothing uses, and that the reference to `wanted` may have meant. */
+export function unusedAlternative(wanted: KubeObject, objects: readonly KubeObject[], fits: Fits = () => true): KubeObject | undefined {
+  const { name, namespace } = wanted.metadata
+  const sameKind = objects.filter((one) => groupKindOf(one) === groupKindOf(wanted) && fits(one))
+  const siblings = sameKind.filter(({ metadata }) => metadata.namespace === namespace)
   // Shared words count only for namespaced objects, because a cluster has many classes and ClusterRoles whose names share words.
   const isSimilar = (other: string): boolean => differsBySlip(name, other) || (namespace !== undefined && differsByWords(name, other))
   const similar = [
@@ -54,11 +68,7 @@ export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isE
     ...sameKind.filter(({ metadata }) => metadata.name === name),
     ...siblings.filter((one) => wouldServe(one, wanted, objects)),
   ]
-  const unused = similar.find((one) => !isUsed(one, objects))
-  if (unused) return although(unused)
-  const commoner = commonerSpelling(wanted, objects)
-  if (commoner) return `which the input lacks, and which looks like a misspelling of ${commoner}, a name that more workloads use`
-  return namespace && ownNames.has(name) ? 'which is named after the release, but is not in the chart' : undefined
+  return similar.find((one) => !isUsed(one, objects))
 }
 
 /** Returns a name that `wanted` probably misspells: that of an object of the same kind and namespace which more workloads refer to. */
@@ -85,13 +95,12 @@ function namespaceMeantBy(name: string, objects: readonly KubeObject[]): string 
 /**
  * Whether `candidate`, which has the same kind and namespace as `wanted`, could replace it although the names are unrelated:
  * - Any PersistentVolumeClaim could.
- * - A ServiceAccount could, unless it is `default` or the input has a role that allows creating pods.
+ * - A ServiceAccount could, unless it is `default` or a program of the input may create pods.
  * - A ConfigMap could if it has all the keys that pods read from `wanted`.
  */
 function wouldServe(candidate: KubeObject, wanted: KubeObject, objects: readonly KubeObject[]): boolean {
   if (isKind(wanted, 'PersistentVolumeClaim')) return true
-  if (isKind(wanted, 'ServiceAccount'))
-    return candidate.metadata.name !== 'default' && !objects.some((one) => allowsCreatingPods(one, wanted))
+  if (isKind(wanted, 'ServiceAccount')) return candidate.metadata.name !== 'default' && !mayCreatePods(wanted, objects)
   if (!isKind(wanted, 'ConfigMap')) return false
   const needs = objects.filter(isWorkload).flatMap(needsOf)
   const keys = needs.flatMap(({ object, keys }) => (identityOf(object) === identityOf(wanted) ? [...keys.keys()] : []))
@@ -101,9 +110,9 @@ function wouldServe(candidate: KubeObject, wanted: KubeObject, objects: readonly
 /** Returns the hook Jobs that may create `wanted`. Returns [] if anything other than a hook Job may create it. */
 export function creatingHooksOf(wanted: KubeObject, objects: readonly KubeObject[]): KubeObject[] {
   const { name } = wanted.metadata
-  const jobs = objects.filter((one) => isJobThatNames(one, name) && !isUsed(wanted, [one]))
+  const jobs = creatorsOf(wanted, objects).filter((one) => isJobThatNames(one, name))
   const hasOtherMaker = objects.some((one) => asksFor(one, wanted) || isNamedAfter(name, one))
-  return jobs.every(isHook) && !hasOtherMaker && objects.some((one) => allowsCreating(one, wanted)) ? jobs : []
+  return jobs.every(isHook) && !hasOtherMaker ? jobs : []
 }
 
 /** Whether it is a custom resource. The built-in groups have no dot, or end in k8s.io. */
@@ -135,23 +144,10 @@ function asksFor(object: KubeObject, wanted: KubeObject): boolean {
   return isMaker && [object.metadata.name, ...stringsIn(object['spec'])].includes(name)
 }
 
-/** Whether `role` is a Role or ClusterRole that allows creating the object. */
-function allowsCreating(role: KubeObject, { kind, metadata }: KubeObject, group = ''): boolean {
-  if (role.kind === 'Role' && role.metadata.namespace !== metadata.namespace) return false
-  const has = (list: unknown, item: string): boolean => stringsIn(list).some((one) => one === item || one === '*')
-  const rules = groupOf(role) === 'rbac.authorization.k8s.io' ? itemsOf(role['rules'] as Record<string, unknown>[]) : []
-  return rules.some(
-    ({ apiGroups, verbs, resources }) => has(apiGroups, group) && has(verbs, 'create') && has(resources, `${kind.toLowerCase()}s`),
-  )
-}
-
-/**
- * Whether the role allows creating pods or workloads in the namespace of `beside`. A program with such a role can start pods with a
- * ServiceAccount that no manifest uses.
- */
-const allowsCreatingPods = (role: KubeObject, beside: KubeObject): boolean =>
-  Object.entries({ Pod: '', Job: 'batch', Deployment: 'apps', StatefulSet: 'apps', DaemonSet: 'apps' }).some(([kind, group]) =>
-    allowsCreating(role, { ...beside, kind }, group),
+/** Whether a program may create pods or workloads in the namespace. It can then use a ServiceAccount that no manifest uses. */
+const mayCreatePods = ({ metadata }: KubeObject, objects: readonly KubeObject[]): boolean =>
+  Object.entries({ Pod: 'v1', Job: 'batch/v1', Deployment: 'apps/v1', StatefulSet: 'apps/v1', DaemonSet: 'apps/v1' }).some(
+    ([kind, apiVersion]) => creatorsOf({ apiVersion, kind, metadata }, objects).length > 0,
   )
 
 /** Whether a Job has the name in its command line or environment. */

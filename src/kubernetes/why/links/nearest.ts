@@ -4,9 +4,10 @@ import { memoized } from '../../../base/memo.js'
 import { distance, isMisspelling, wordsOf } from '../../../base/nearest.js'
 import { getOwn } from '../../../base/records.js'
 import { formatLabelQuery, type LabelQuery, type LabelRequirement, type Labels, matchesLabels } from '../../api/meta/labels.js'
+import type { ApiObject } from '../../api/meta/object.js'
 import type { ObjectName } from '../explanation.js'
 import type { Candidate, LinkView, Member, Type } from './link.js'
-import { keyOfType, nameOf, typeOfKey } from './sites.js'
+import { keyOfType, nameOf, typeOfKey, valueAt } from './sites.js'
 
 const candidatesMax = 3
 /** Each broken reference is compared with this many of a ConfigMap's keys, a container's variables and the like. */
@@ -48,11 +49,39 @@ export function nearestNames(wanted: string, names: readonly string[]): { readon
     .map(({ name, far }) => ({ name, isClose: far === 0 }))
 }
 
-/** Returns candidates for a missing object: objects with a similar name, or with the same name but another kind or namespace. */
-export async function nearestObjects(view: LinkView, wanted: ObjectName): Promise<Candidate[]> {
+/** Whether an object has what a reference needs of its target. */
+export type Fits = (candidate: ApiObject) => boolean
+
+/** `reference` is the map that has the target's name. It may also name a Service's port, or a key of a ConfigMap or Secret. */
+export function fitsReference({ kind }: Type, reference: unknown): Fits {
+  const given = valueAt(reference, [kind === 'Service' ? 'port' : 'key'])
+  const member = valueAt(given, ['number']) ?? valueAt(given, ['name']) ?? given
+  if (typeof member !== 'string' && typeof member !== 'number') return () => true
+  return (candidate) => {
+    const members = kind === 'Service' ? portsOf(candidate) : keysOf(candidate)
+    // An ExternalName Service needs no ports, and an empty Secret may be filled later.
+    return members.length === 0 || members.includes(member)
+  }
+}
+
+function portsOf(service: ApiObject): unknown[] {
+  const ports = valueAt(service, ['spec', 'ports'])
+  return Array.isArray(ports) ? ports.flatMap((one) => [valueAt(one, ['port']), valueAt(one, ['name'])]) : []
+}
+
+const keysOf = (source: ApiObject): unknown[] =>
+  ['data', 'stringData', 'binaryData'].flatMap((field) => Object.keys(valueAt(source, [field]) ?? {}))
+
+/**
+ * Returns candidates for a missing object: objects with a similar name, or with the same name but another kind or namespace. A name that
+ * is only loosely similar counts if its object fits.
+ */
+export async function nearestObjects(view: LinkView, wanted: ObjectName, fits: Fits = () => true): Promise<Candidate[]> {
   const namesOf = async (type: Type, namespace: string): Promise<ObjectName[]> =>
     (await view.list(type, namespace, 'hint'))?.map((one) => nameOf(type, one)) ?? []
-  const names = (await namesOf(wanted, wanted.namespace)).map(({ name }) => name)
+  const siblings = (await view.list(wanted, wanted.namespace, 'hint')) ?? []
+  const plausible = siblings.filter((one) => fits(one) || unlikeness(wanted.name, nameOf(wanted, one).name) === 0)
+  const names = plausible.map((one) => nameOf(wanted, one).name)
   const similar = nearestNames(wanted.name, names).map(
     ({ name, isClose }): Candidate => ({
       object: { ...wanted, name },

@@ -4,7 +4,7 @@ import { formatLabelQuery, type LabelQuery, type Labels, matchesLabels } from '.
 import type { ApiObject } from '../../api/meta/object.js'
 import type { ObjectName } from '../explanation.js'
 import type { Candidate, Link, LinkView, Member, MemberLink, NameLink, PartLink, Resolution, Site, Type } from './link.js'
-import { isClusterScoped, type Labelled, nearestLabels, nearestMembers, nearestNames, nearestObjects } from './nearest.js'
+import { fitsReference, isClusterScoped, type Labelled, nearestLabels, nearestMembers, nearestNames, nearestObjects } from './nearest.js'
 import { atSite, keyOfType, nameOf, templatePaths, textBeside, typeOfKey, valueAt } from './sites.js'
 
 export async function resolveSite(view: LinkView, link: Link, site: Site): Promise<readonly Resolution[]> {
@@ -36,7 +36,8 @@ async function resolveName(view: LinkView, link: NameLink, site: Site, wanted: O
   if (found === 'absent') {
     if (typeof link.to === 'function' && view.types?.().every((one) => keyOfType(one) !== keyOfType(wanted)))
       return { ...base, ...(await unknownKind(view, wanted, text)) }
-    const nearest = uid ? await withUid(view, wanted, uid, []) : await nearestObjects(view, wanted)
+    const fits = fitsReference(wanted, valueAt(site.object, site.path.slice(0, -1)))
+    const nearest = uid ? await withUid(view, wanted, uid, []) : await nearestObjects(view, wanted, fits)
     const scope = uid && nearest.some(({ differs }) => differs === 'namespace') ? ' here' : ''
     return { ...base, state: 'broken', problem: `names ${text}, which does not exist${scope}`, nearest }
   }

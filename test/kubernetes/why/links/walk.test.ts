@@ -47,6 +47,20 @@ t.test('a reference to a missing object suggests an object with a similar name, 
   t.strictSame(await problems(pod(reading('settings')), configMap('settings'), configMap('setitngs')), [])
 })
 
+t.test('a loosely similar object is suggested only if it has the port or key, however many lack it', async (t) => {
+  const suggested = async (...all) => (await problems(...all)).join().match(/[\w-]+(?= has a similar name)/g)
+  const serving = (name, port) => object('v1', 'Service', name, { spec: { ports: [{ port }] } })
+  const services = [...['a', 'b', 'c'].map((name) => serving(`queue-${name}`, 1)), serving('queue-status', 80)]
+  const ingress = object('networking.k8s.io/v1', 'Ingress', 'i', {
+    spec: { defaultBackend: { service: { name: 'queue', port: { number: 80 } } } },
+  })
+  t.strictSame(await suggested(ingress, ...services), ['queue-status'])
+  t.strictSame(await suggested(pod({ env: [{ name: 'QUEUE_URL', value: 'http://queue.a.svc:80' }] }), ...services), ['queue-status'])
+  t.strictSame(await suggested(ingress, serving('queeu', 1)), ['queeu'], 'a typing error needs no port')
+  const reader = pod({ env: [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'shop', key: 'size' } } }] })
+  t.strictSame(await suggested(reader, configMap('shop-a', { colour: '' }), configMap('shop-b', { size: '' })), ['shop-b'])
+})
+
 t.test('a missing ConfigMap that is optional or unmounted is reported only if its name looks misspelled', async (t) => {
   const unmounted = pod({}, { volumes: [{ name: 'v', configMap: { name: 'settings-1' } }] })
   for (const source of [pod(reading('settings-1', { optional: true })), unmounted]) {

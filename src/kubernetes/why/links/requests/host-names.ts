@@ -5,7 +5,7 @@ import type { StatefulSet } from '../../../api/types/apps-v1.js'
 import type { Service } from '../../../api/types/core-v1.js'
 import type { ObjectName } from '../../explanation.js'
 import type { Candidate } from '../link.js'
-import { nearestNames, nearestObjects } from '../nearest.js'
+import { fitsReference, nearestNames, nearestObjects } from '../nearest.js'
 import { objectText } from '../resolve.js'
 import { nameOf } from '../sites.js'
 import { isHeadless, nodesServing } from './delivery.js'
@@ -67,13 +67,14 @@ export async function unknownHost(network: Network, client: PodGroup, mention: M
   for (const { service: wanted, pod, isInternal } of readingsOf(mention.host, home)) {
     const neighbours = await network.services(wanted.namespace)
     if (!neighbours || (pod && !isInternal && !isOrdinalName(pod))) continue
-    const near = await network.cached(`near ${wanted.namespace}/${wanted.name}`, () => nearestObjects(network.view, wanted))
+    const port = mention.port ?? mention.defaultPort
+    const suggest = (): Promise<Candidate[]> => nearestObjects(network.view, wanted, fitsReference(wanted, { port: mention.port }))
+    const near = await network.cached(`near ${wanted.namespace}/${wanted.name}:${mention.port}`, suggest)
     const isLocal = isInternal || neighbours.length > 0
     const nearest: Candidate[] = []
     let isMistake = false
     for (const candidate of near) {
       const service = await network.service(candidate.object.namespace, candidate.object.name)
-      const port = mention.port ?? mention.defaultPort
       const hasPort = service?.spec?.ports?.some((one) => one.port === port) === true
       if (!service || (!isLocal && !candidate.isClose && !(hasPort && port !== 80 && port !== 443))) continue
       nearest.push(candidate)
