@@ -1,5 +1,5 @@
 /** The report files of `troupe check`, and its annotations in GitHub Actions. */
-import { existsSync, statSync } from 'node:fs'
+import { existsSync, realpathSync, statSync } from 'node:fs'
 import { access, constants, lstat, readFile, realpath, rm, stat, truncate } from 'node:fs/promises'
 import { dirname, relative, resolve, sep } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -65,9 +65,10 @@ async function mayBeInput(file: string, folders: readonly string[]): Promise<boo
   return !isReport && (folders.some((folder) => file.startsWith(folder + sep)) || /\bapiVersion"?\s*:/.test(text))
 }
 
-/** A file's path from the root of its Git repository, or else from the current folder. */
-function pathInRepository(file: string): string | undefined {
-  if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return undefined
+/** A file's path from the root of its Git repository, or else from the current folder. GitHub cannot show a line of a symbolic link. */
+function pathInRepository(given: string): string | undefined {
+  if (!statSync(given, { throwIfNoEntry: false })?.isFile()) return undefined
+  const file = realpathSync(given)
   const path = relative(gitRootOf(dirname(file)) ?? '', file).split(sep)
   return path[0] === '..' ? undefined : path.join('/')
 }

@@ -55,6 +55,8 @@ export interface ManifestFinding {
   readonly accepted?: string
   /** In a repository of Flux or Argo CD, the application that has it. Add it to the options of a replay, as `applications`. */
   readonly application?: string
+  /** Further applications that deploy the same object from the same file, and have this finding too. */
+  readonly alsoIn?: readonly string[]
   /** The revision of the `base` option has it too. Such a finding does not fail the check. */
   readonly isInBase?: boolean
 }

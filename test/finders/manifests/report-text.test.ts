@@ -75,11 +75,12 @@ t.test('notes about one replica share a line', async (t) => {
 
 t.test('a long finding fits a screen', async (t) => {
   const story = Array.from({ length: 99 }, (_, i) => ({ atMs: i, text: `line ${i}` }))
-  const lines = findingLines({ ...finding, story, why: { ...finding.why, blockers: story.map(() => blocker) } }, { replayHint: 'pipe' })
+  const reported = { ...finding, applications: [], ids: [finding.id] }
+  const lines = findingLines({ ...reported, story, why: { ...finding.why, blockers: story.map(() => blocker) } }, { replayHint: 'pipe' })
   t.ok(lines.length <= 25)
   t.match(lines.join('\n'), /line 0\n.*\(90 more lines\).*line 98\n/s)
   const steps = story.map((_, i) => ({ actor: `actor${i}`, verb: 'created', object, changes: [] }))
-  t.match(findingLines({ ...finding, why: { object, steps } }, {}).join('\n'), /Why: +actor95 .*actor98 created/s)
+  t.match(findingLines({ ...reported, why: { object, steps } }, {}).join('\n'), /Why: +actor95 .*actor98 created/s)
 })
 
 t.test("users' text controls neither the terminal nor the XML", async (t) => {

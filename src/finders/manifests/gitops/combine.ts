@@ -82,7 +82,11 @@ export function withRunsOf(results: readonly ManifestResult[]): Pick<ManifestRes
 /** Removes duplicate findings. They arise when two applications share an object, as when two clusters use the same kustomize base. */
 function distinct(findings: readonly ManifestFinding[]): ManifestFinding[] {
   const copies = grouped(findings, ({ id, field, location }) => JSON.stringify([id, field, location.file, location.line]))
-  return [...copies.values()].flatMap((same) => same.find(isOpen) ?? same.slice(0, 1))
+  return [...copies.values()].map((same) => {
+    const kept = same.find(isOpen) ?? (same[0] as ManifestFinding)
+    const others = same.filter((one) => one.application !== kept.application && isOpen(one) === isOpen(kept))
+    return others.length > 0 ? { ...kept, alsoIn: others.flatMap(({ application }) => application ?? []) } : kept
+  })
 }
 
 function obligationsOf({ applications, base }: Combination): Obligation[] {

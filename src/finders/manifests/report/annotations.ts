@@ -5,19 +5,36 @@ import { isOpen } from './text.js'
 
 type Properties = Readonly<Record<string, string | number | undefined>>
 
-/** Returns one line for each annotation, each ending in a line feed. An accepted finding gets no annotation. */
+type Level = 'error' | 'notice'
+
+/** GitHub's runner keeps this many annotations of each level in a step, and drops the others. */
+const perLevelMax = 10
+
+/** Returns one line for each annotation, each ending in a line feed. */
 export function manifestAnnotations(result: ManifestResult, options: RepositoryReportOptions): string {
-  const shown = placedFindings(result, options).filter(({ finding }) => finding.accepted === undefined)
+  const placed = placedFindings(result, options)
   const verdict = result.outcome === 'inconclusive' ? [command('error', { title: 'Troupe: inconclusive' }, inconclusiveText(result))] : []
-  return [...verdict, ...shown.map(annotationOf)].join('')
+  const ofLevel = (level: Level): string[] => placed.filter((one) => levelOf(one) === level).map(annotationOf)
+  return [...withinLimit('error', [...verdict, ...ofLevel('error')]), ...withinLimit('notice', ofLevel('notice'))].join('')
 }
 
-function annotationOf({ finding, isNote, place, text }: PlacedFinding): string {
+/** If there are too many, the last one that fits counts the rest. */
+function withinLimit(level: Level, annotations: readonly string[]): readonly string[] {
+  if (annotations.length <= perLevelMax) return annotations
+  const shown = annotations.slice(0, perLevelMax - 1)
+  const rest = `${annotations.length - shown.length} more ${level === 'error' ? 'findings' : 'notes or earlier findings'}`
+  return [...shown, command(level, { title: `Troupe: ${rest}` }, `GitHub shows ${perLevelMax} annotations of a kind. See the step's log.`)]
+}
+
+const levelOf = ({ finding, isNote }: PlacedFinding): Level => (!isNote && isOpen(finding) ? 'error' : 'notice')
+
+function annotationOf(placed: PlacedFinding): string {
+  const { finding, place, text } = placed
   const title = `Troupe: ${finding.rule}${finding.isInBase ? ' (also in the base)' : ''}`
-  return command(!isNote && isOpen(finding) ? 'error' : 'notice', { file: place?.path, line: place?.line, title }, text)
+  return command(levelOf(placed), { file: place?.path, line: place?.line, title }, text)
 }
 
-function command(name: 'error' | 'notice', properties: Properties, message: string): string {
+function command(name: Level, properties: Properties, message: string): string {
   const pairs = Object.entries(properties).flatMap(([key, value]) =>
     value === undefined ? [] : `${key}=${String(value).replace(/[%\r\n:,]/g, encodeURIComponent)}`,
   )

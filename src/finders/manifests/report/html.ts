@@ -6,6 +6,7 @@ import { listSection, page } from '../../../faults/verdicts/report/page.js'
 import { count, some, table, text } from '../../../faults/verdicts/report/parts.js'
 import { formatExplanation } from '../../../kubernetes/why/format.js'
 import type { ManifestFinding, ManifestResult, StoryLine } from '../types.js'
+import { type ReportedFinding, withOneFindingPerCause } from './causes.js'
 import { podChart } from './chart.js'
 import { manifestStyle } from './style.js'
 import { checkReportOptions, foldNotes, isOpen, type ManifestReportOptions, nameOf, placeOf } from './text.js'
@@ -17,15 +18,16 @@ const limits = { entries: 200, storyLines: 30, characters: 1_000, whyCharacters:
 const findingsOpen = 3
 
 /** Formats the result of checkManifests() as an HTML page. */
-export function manifestReportHtml(result: ManifestResult, options: ManifestReportOptions = {}): string {
+export function manifestReportHtml(given: ManifestResult, options: ManifestReportOptions = {}): string {
   checkReportOptions('htmlReport()', options)
+  const result = withOneFindingPerCause(given)
   const { outcome, findings, timelines, seeds } = result
   const failing = findings.filter(isOpen)
   const accepted = findings.filter((finding) => finding.accepted !== undefined)
   const known = findings.filter((finding) => !isOpen(finding) && finding.accepted === undefined)
   const notes = foldNotes(result.notes)
   const chartOf = budgetedCharts(result)
-  const section = (title: string, all: readonly ManifestFinding[], lead = '', lines: readonly string[] = []): string => {
+  const section = (title: string, all: readonly ReportedFinding[], lead = '', lines: readonly string[] = []): string => {
     const entries = all.slice(0, limits.entries).map((finding, i) => {
       const attributes = all === failing ? `class="finding failing"${i < findingsOpen ? ' open' : ''}` : 'class="finding"'
       return `<details ${attributes}>${summaryOf(finding)}${factsOf(finding, options)}${chartOf(finding)}</details>`
@@ -82,13 +84,13 @@ function summaryOf({ message, rule, location }: ManifestFinding): string {
   return `<summary><b>${clipped(message)}</b><span>${clipped(`${placeOf(location)} · ${rule}`)}</span></summary>`
 }
 
-function factsOf(finding: ManifestFinding, { replayOf, replayHint }: ManifestReportOptions): string {
+function factsOf(finding: ReportedFinding, { replayOf, replayHint }: ManifestReportOptions): string {
   const { object, field, why, replay } = finding
   const explanation = why && formatExplanation(why).trim()
   const steps = replay.steps ? `, steps: ${replay.steps.join(', ') || 'none'}` : ''
   const facts = {
     Accepted: clipped(finding.accepted ?? ''),
-    Application: clipped(finding.application ?? ''),
+    [finding.applications.length > 1 ? 'Applications' : 'Application']: clipped(finding.applications.join(', '), limits.whyCharacters),
     Object: clipped(nameOf(object)),
     Field: field && `<code>${clipped(field)}</code>`,
     Story: storyList(finding.story),
@@ -99,7 +101,7 @@ function factsOf(finding: ManifestFinding, { replayOf, replayHint }: ManifestRep
     Replay:
       (replayOf ? `<pre>${text(replayOf(finding))}</pre>` : text(`seed ${replay.seed}${steps}`)) +
       (replayHint ? remark(`(${replayHint})`) : ''),
-    ID: `<code>${text(finding.id)}</code>`,
+    ID: finding.ids.map((id) => `<code>${text(id)}</code>`).join('<br>'),
   }
   const rows = Object.entries(facts).map(([name, html]) => (html ? `<dt>${name}</dt><dd>${html}</dd>` : ''))
   return `<dl>${rows.join('')}</dl>`

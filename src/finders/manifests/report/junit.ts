@@ -2,16 +2,18 @@
 import { entryLine, unusedEntries } from '../../../base/accepted.js'
 import { producerOf } from '../../../base/version.js'
 import { junitSuite, type TestCase } from '../../../faults/verdicts/report/junit-suite.js'
-import type { ManifestFinding, ManifestResult } from '../types.js'
+import type { ManifestResult } from '../types.js'
+import { type ReportedFinding, withOneFindingPerCause } from './causes.js'
 import { acceptedLine, checkReportOptions, findingLines, isOpen, type ManifestReportOptions, scopeLines, summary } from './text.js'
 
 const tags = { passed: undefined, failed: 'failure', inconclusive: 'error' } as const
 
 /** Formats the result of checkManifests() as JUnit XML. */
-export function manifestReportJunit(result: ManifestResult, options: ManifestReportOptions = {}): string {
+export function manifestReportJunit(given: ManifestResult, options: ManifestReportOptions = {}): string {
   checkReportOptions('junitReport()', options)
+  const result = withOneFindingPerCause(given)
   const { outcome, findings, notChecked } = result
-  const caseOf = (finding: ManifestFinding): TestCase => ({
+  const caseOf = (finding: ReportedFinding): TestCase => ({
     group: finding.rule,
     name: finding.id,
     tag: isOpen(finding) ? 'failure' : 'skipped',

@@ -2,6 +2,7 @@
 import { printable } from '../../../kubernetes/why/format.js'
 import { qualifiedId } from '../accepted.js'
 import type { ManifestFinding, ManifestResult, SourceLocation } from '../types.js'
+import { type ReportedFinding, withOneFindingPerCause } from './causes.js'
 import { foldNotes, type ManifestReportOptions, nameOf } from './text.js'
 
 export interface RepositoryReportOptions extends ManifestReportOptions {
@@ -24,9 +25,13 @@ export interface PlacedFinding {
   readonly text: string
 }
 
-/** Returns the findings and then the notes, each with its place. The notes about workloads with one replica share one entry. */
-export function placedFindings({ findings, notes }: ManifestResult, options: RepositoryReportOptions): PlacedFinding[] {
-  const placed = (finding: ManifestFinding, isNote: boolean): PlacedFinding => ({
+/**
+ * Returns the findings and then the notes, each with its place. The notes about workloads with one replica share one entry. Accepted
+ * findings are left out: GitHub ignores SARIF's suppressions, and would keep their alerts open.
+ */
+export function placedFindings(result: ManifestResult, options: RepositoryReportOptions): PlacedFinding[] {
+  const { findings, notes } = withOneFindingPerCause(result)
+  const placed = (finding: ReportedFinding, isNote: boolean): PlacedFinding => ({
     finding,
     key: qualifiedId(finding),
     isNote,
@@ -35,12 +40,13 @@ export function placedFindings({ findings, notes }: ManifestResult, options: Rep
   })
   const { separate, shared } = foldNotes(notes)
   const folded = notes.filter((note) => !separate.includes(note)).map((note) => placed(note, true))
-  const first = folded.find(({ place }) => place) ?? folded[0]
+  const open = folded.filter(({ finding }) => finding.accepted === undefined)
+  const first = open.find(({ place }) => place) ?? open[0]
   return [
     ...findings.map((finding) => placed(finding, false)),
     ...separate.map((note) => placed(note, true)),
     ...(first ? [{ ...first, key: first.finding.rule, text: linesOf(shared) }] : []),
-  ]
+  ].filter(({ finding }) => finding.accepted === undefined)
 }
 
 /**
@@ -52,15 +58,15 @@ function placeIn({ file, line, renderedBy, sourceFile, sourceLine }: SourceLocat
   return path === undefined ? undefined : { path, line: renderedBy || sourceFile ? sourceLine : line }
 }
 
-function textOf(finding: ManifestFinding, { replayOf }: RepositoryReportOptions): string {
-  const { object, field, message, remedy, application, id } = finding
+function textOf(finding: ReportedFinding, { replayOf }: RepositoryReportOptions): string {
+  const { object, field, message, remedy, applications, ids } = finding
   return linesOf([
     message,
     `Object: ${nameOf(object)}${field && `, ${field}`}`,
-    ...(application ? [`Application: ${application}`] : []),
+    ...(applications.length > 0 ? [`Application${applications.length > 1 ? 's' : ''}: ${applications.join(', ')}`] : []),
     `Remedy: ${remedy}`,
     ...(replayOf ? [`Replay: ${replayOf(finding)}`] : []),
-    `Id: ${id}`,
+    ...ids.map((id) => `Id: ${id}`),
   ])
 }
 

@@ -1,6 +1,6 @@
 /** Formats the result of a manifest check as SARIF 2.1.0, using the subset that GitHub code scanning reads. */
 import { tally } from '../../../base/lists.js'
-import type { ManifestFinding, ManifestResult, ManifestRule } from '../types.js'
+import type { ManifestResult, ManifestRule } from '../types.js'
 import { inconclusiveText, type PlacedFinding, placedFindings, type RepositoryReportOptions } from './placed.js'
 import { nameOf } from './text.js'
 
@@ -53,7 +53,6 @@ export function manifestReportSarif(result: ManifestResult, options: RepositoryR
     locations: [locationOf(one)],
     partialFingerprints: fingerprintsOf(one, perLine.get(ruleAndLineOf(one)) === 1),
     ...(hasBase && { baselineState: one.finding.isInBase ? 'unchanged' : 'new' }),
-    suppressions: suppressionsOf(one.finding),
   }))
   const driver = { name: 'Troupe', semanticVersion: result.troupeVersion, rules: rules.map(descriptorOf) }
   const run = { tool: { driver }, invocations: [invocationOf(result)], results }
@@ -66,14 +65,10 @@ function descriptorOf(id: ManifestRule): object {
   return { id, shortDescription: { text }, fullDescription: { text: `${text}.` }, help: { text: help } }
 }
 
-/** Returns the SARIF level. An accepted finding gets the level 'note', because some SARIF viewers ignore suppressions. */
 function levelOf({ finding, isNote }: PlacedFinding): string {
-  if (isNote || finding.accepted !== undefined) return 'note'
+  if (isNote) return 'note'
   return finding.isInBase ? 'warning' : 'error'
 }
-
-const suppressionsOf = ({ accepted }: ManifestFinding): object[] =>
-  accepted === undefined ? [] : [{ kind: 'external', status: 'accepted', justification: accepted.trim() }]
 
 /** Returns a SARIF message. It escapes square brackets, which SARIF reads as a link, and braces, which SARIF reads as a placeholder. */
 const messageOf = (text: string): object => ({ text: text.replace(/[\\[\]]/g, '\\$&').replace(/[{}]/g, '$&$&') })
@@ -101,8 +96,13 @@ const fingerprintsOf = ({ key, place }: PlacedFinding, isAloneOnLine: boolean): 
 
 function invocationOf(result: ManifestResult): object {
   const isInconclusive = result.outcome === 'inconclusive'
-  const notifications = isInconclusive
+  const note = (line: string): object => ({ level: 'note', message: messageOf(line) })
+  const gaps = isInconclusive
     ? [{ level: 'error', message: messageOf(inconclusiveText(result)) }]
-    : result.notChecked.map((line) => ({ level: 'note', message: messageOf(`Not checked: ${line}`) }))
+    : result.notChecked.map((line) => note(`Not checked: ${line}`))
+  const accepted = result.findings.flatMap(({ id, accepted }) =>
+    accepted === undefined ? [] : note(`Accepted: ${id} (${accepted.trim()})`),
+  )
+  const notifications = [...gaps, ...accepted]
   return { executionSuccessful: !isInconclusive, toolExecutionNotifications: notifications }
 }

@@ -8,6 +8,7 @@ import { count, some } from '../../../faults/verdicts/report/parts.js'
 import type { Explanation } from '../../../kubernetes/why/explanation.js'
 import { blockerLines, explanationLines, printable } from '../../../kubernetes/why/format.js'
 import type { ManifestApplication, ManifestFinding, ManifestObject, ManifestResult, SourceLocation, StoryLine } from '../types.js'
+import { type ReportedFinding, type ReportedResult, withOneFindingPerCause } from './causes.js'
 
 export interface ManifestReportOptions {
   /** Returns the command that reproduces a finding. By default, the report shows the finding's `replay` options as JSON. */
@@ -21,15 +22,16 @@ export const checkReportOptions = (call: string, options: ManifestReportOptions)
   refuseUnknownOptions(call, options, ['replayOf', 'replayHint'])
 
 /**
- * The maximum lines of each part of a finding, which then takes at most 26 lines. `scope` limits each list that follows the findings, such
+ * The maximum lines of each part of a finding, which then takes at most 35 lines. `scope` limits each list that follows the findings, such
  * as the notes, and applies only if several applications were checked.
  */
-const linesMax = { story: 10, blockers: 8, chain: 4, scope: 12 }
+const linesMax = { story: 10, blockers: 8, chain: 4, ids: 10, scope: 12 }
 const labelWidth = 'Remedy: '.length
 
 /** Formats the result of checkManifests() as text. */
-export function manifestReportText(result: ManifestResult, options: ManifestReportOptions = {}): string {
+export function manifestReportText(given: ManifestResult, options: ManifestReportOptions = {}): string {
   checkReportOptions('textReport()', options)
+  const result = withOneFindingPerCause(given)
   const { findings, outcome } = result
   const blocks = findings.filter(isOpen).flatMap((finding) => [...findingLines(finding, options), ''])
   const rest = [
@@ -44,20 +46,20 @@ export function manifestReportText(result: ManifestResult, options: ManifestRepo
 
 /** Whether a finding fails the check, because the user has not accepted it and the base revision does not have it. */
 export const isOpen = ({ accepted, isInBase }: ManifestFinding): boolean => accepted === undefined && !isInBase
-export const acceptedLine = ({ id, accepted, message }: ManifestFinding): string =>
-  accepted === undefined ? `Also in the base: ${id} (${message})` : `Accepted: ${id} (${accepted.trim()})`
+export const acceptedLine = ({ ids, accepted, message }: ReportedFinding): string =>
+  accepted === undefined ? `Also in the base: ${some(ids)} (${message})` : `Accepted: ${some(ids)} (${accepted.trim()})`
 
-export function findingLines(finding: ManifestFinding, { replayOf, replayHint }: ManifestReportOptions): string[] {
-  const { location, object, field, message, story, why, remedy, replay, id } = finding
+export function findingLines(finding: ReportedFinding, { replayOf, replayHint }: ManifestReportOptions): string[] {
+  const { location, object, field, message, story, why, remedy, replay, applications, ids } = finding
   return [
     `${placeOf(location)}: ${nameOf(object)}${field && `, ${field}`}`,
     `  ${message}`,
-    ...labelled('In:', finding.application ? [finding.application] : []),
+    ...labelled('In:', applications.length > 0 ? [applications.join(', ')] : []),
     ...labelled('Story:', folded(storyLines(story), linesMax.story)),
     ...labelled('Why:', why ? whyLines(why) : []),
     ...labelled('Remedy:', [remedy]),
     ...labelled('Replay:', [replayOf?.(finding) ?? JSON.stringify(replay), ...(replayHint ? [`(${replayHint})`] : [])]),
-    ...labelled('Id:', [id]),
+    ...labelled('Id:', folded([...ids], linesMax.ids, 0)),
   ].map(oneLine)
 }
 
@@ -65,7 +67,7 @@ export function findingLines(finding: ManifestFinding, { replayOf, replayHint }:
  * Merges two or more 'single-replica' notes into one `shared` line, and returns the other notes as `separate`. Many workloads have one
  * replica on purpose, and their notes would hide the others.
  */
-export function foldNotes(notes: readonly ManifestFinding[]): { readonly separate: readonly ManifestFinding[]; readonly shared: string[] } {
+export function foldNotes<T extends ManifestFinding>(notes: readonly T[]): { readonly separate: readonly T[]; readonly shared: string[] } {
   const names = [...new Set(notes.filter(({ rule }) => rule === 'single-replica').map(({ object }) => nameOf(object)))]
   if (names.length < 2) return { separate: notes, shared: [] }
   return {
@@ -77,7 +79,7 @@ export function foldNotes(notes: readonly ManifestFinding[]): { readonly separat
 export const nameOf = ({ kind, namespace, name }: ManifestObject): string => `${kind} ${namespace && `${namespace}/`}${name}`
 
 /** The lines after the findings: the notes, and what was assumed, checked and not checked. */
-export function scopeLines({ notes, assumed, checked, notChecked, applications = [] }: ManifestResult): string[] {
+export function scopeLines({ notes, assumed, checked, notChecked, applications = [] }: ReportedResult): string[] {
   const { separate, shared } = foldNotes(notes)
   // A check of many applications can have hundreds of lines here, so the lists are cut. The reason why an application was not checked is
   // always shown.
@@ -88,10 +90,7 @@ export function scopeLines({ notes, assumed, checked, notChecked, applications =
     return shown.map((line) => `${label}: ${line}`)
   }
   return [
-    ...listed(
-      'Note',
-      separate.map(({ location, message }) => `${placeOf(location)}: ${message}`),
-    ),
+    ...listed('Note', separate.map(noteLine)),
     ...shared.map((line) => `Note: ${line}`),
     ...listed('Assumed', assumed),
     ...listed('Checked', checked),
@@ -103,7 +102,10 @@ export function scopeLines({ notes, assumed, checked, notChecked, applications =
   ]
 }
 
-export function summary({ findings, notes, workloads, nodes, zones, seeds, applications }: ManifestResult): string {
+const noteLine = ({ location, message, applications }: ReportedFinding): string =>
+  `${placeOf(location)}: ${message}${applications.length > 1 ? ` (in ${some(applications)})` : ''}`
+
+export function summary({ findings, notes, workloads, nodes, zones, seeds, applications }: ReportedResult): string {
   const open = findings.filter(isOpen).length
   const reviewed = findings.filter((one) => one.accepted !== undefined).length
   const known = findings.length - open - reviewed
