@@ -170,6 +170,15 @@ t.test('a claim that waits for the scheduler is explained by the nodeName of its
   t.match(findings, [{ rule: 'never-ready', field: 'spec.template.spec.nodeName', remedy: /nodeSelector/ }])
 })
 
+t.test("the remedy of a drain's outage names the budget that should have prevented it", async (t) => {
+  const slow = [workload('web', { replicas: 2, annotations: { 'troupe.dev/start-seconds': '60' } }), service('web')]
+  const remedyWith = async (...budgets) =>
+    (await rehearse([...slow, ...budgets], { steps: ['drain'] })).findings.find(({ rule }) => rule === 'drain-outage').remedy
+  t.match(await remedyWith(), /^Add a PodDisruptionBudget/)
+  t.match(await remedyWith(budget('keep', { maxUnavailable: 1 }, 'frontend')), /^PodDisruptionBudget default\/keep selects no pod/)
+  t.match(await remedyWith(budget('web', { maxUnavailable: 2 })), /^Give PodDisruptionBudget default\/web maxUnavailable: 1/)
+})
+
 t.test('links are checked in the state after an upgrade', async (t) => {
   const [broken, working] = [80, 81].map((port) => [
     ...app('shop', { ports: [{ port, targetPort: 'http' }] }),

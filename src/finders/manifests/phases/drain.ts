@@ -12,7 +12,7 @@ import type { Rehearsal } from '../rehearsal.js'
 import { AvailabilityWatch } from '../rules/availability.js'
 import { type Budget, cannotCount, unblock } from '../rules/blocked-drain.js'
 import { budgetKind, type Group, groupsOf, selectorOf, workloadsOf } from '../rules/groups.js'
-import { remedies } from '../rules/outage-problems.js'
+import { drainRemedy } from '../rules/outage-problems.js'
 import type { PodState } from '../types.js'
 import { runPhase } from './phase.js'
 import { restorePlacement } from './restore.js'
@@ -108,11 +108,18 @@ async function evictFrom(run: Rehearsal, node: string, workload: string): Promis
 }
 
 /** Adds a note for each Service that stayed up without a budget. Its real pods may start more slowly than the simulated ones. */
-function noteUnprotected({ ledger }: Rehearsal, groups: readonly Group[]): void {
+function noteUnprotected(run: Rehearsal, groups: readonly Group[]): void {
   for (const { object, members } of groups) {
     const { owner } = members[0] as TrackedPod
     const message = `${describeObject(object)} has no disruption budget, and outlasts the drains only if its pods start within seconds.`
-    ledger.add({ rule: 'drain-outage', isNote: true, object: owner, field: ['spec', 'replicas'], message, remedy: remedies.drain })
+    run.ledger.add({
+      rule: 'drain-outage',
+      isNote: true,
+      object: owner,
+      field: ['spec', 'replicas'],
+      message,
+      remedy: drainRemedy(run, owner),
+    })
   }
 }
 

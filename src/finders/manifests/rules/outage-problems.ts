@@ -18,7 +18,7 @@ import { podSpecOf, podSpecPath, replicasOf } from '../objects.js'
 import { nodeOf } from '../pod-tracker.js'
 import type { Rehearsal } from '../rehearsal.js'
 import type { FieldPath } from '../types.js'
-import { type Group, selectorOf, workloadsOf } from './groups.js'
+import { budgetKind, type Group, selectorOf, workloadsOf } from './groups.js'
 
 export type Disruption = 'rollout' | 'drain' | 'node' | 'zone'
 
@@ -43,11 +43,20 @@ const occasions: Readonly<Record<Disruption, string>> = {
   zone: 'when one zone stops',
 }
 
-export const remedies: Readonly<Record<Disruption, string>> = {
+const remedies: Readonly<Record<Disruption, string>> = {
   rollout: 'Use the strategy RollingUpdate, with a maxUnavailable that leaves enough pods.',
   drain: 'Add a PodDisruptionBudget with maxUnavailable: 1 that selects these pods.',
   node: 'Let the pods use several nodes, and spread them over kubernetes.io/hostname.',
   zone: 'Let the pods use several zones, and spread them over topology.kubernetes.io/zone.',
+}
+
+/** Names a budget of the input that was probably meant to protect the workload: one that selects its pods, or else no pod at all. */
+export function drainRemedy(run: Rehearsal, workload: KubeObject): string {
+  const budgets = run.cluster.all(budgetKind).filter(({ metadata }) => metadata.namespace === workload.metadata.namespace)
+  const own = budgets.find((one) => run.pods.present(describeObject(workload)).some(selectorOf(one)))
+  if (own) return `Give ${describeObject(own)} maxUnavailable: 1, and let it select only these pods.`
+  const idle = budgets.find((one) => !run.pods.all.some(selectorOf(one)))
+  return `${idle ? `${describeObject(idle)} selects no pod. If it is meant for these, correct its selector. Otherwise: ` : ''}${remedies.drain}`
 }
 
 export const isInvoluntary = (disruption: Disruption): boolean => disruption === 'node' || disruption === 'zone'
@@ -89,7 +98,7 @@ export function outageProblem(run: Rehearsal, outage: Outage, excuse: string | u
     isNote: whyOnlyNote !== undefined,
     field: fieldToChange(outage),
     message: whyOnlyNote ? `${message} ${whyOnlyNote}` : message,
-    remedy: remedies[disruption],
+    remedy: disruption === 'drain' ? drainRemedy(run, workload) : remedies[disruption],
   }
 }
 

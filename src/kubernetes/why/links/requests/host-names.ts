@@ -131,7 +131,8 @@ export async function unknownPod(network: Network, service: Service, pod: string
   if (!group) {
     if (sets.length === 0 || sets.length < backends.length || pod.includes('*') || /^[\d-]+$/.test(pod)) return undefined
     const names = sets.map((one) => one.pod.metadata.name)
-    const text = `the nearest is ${nearestNames(pod, names)[0]?.name ?? names[0]}`
+    const [similar] = nearestNames(pod, names)
+    const text = similar ? `the nearest is ${similar.name}` : `it has ${names[0]}`
     return unknown(`${objectText(name, home)} has no pod ${pod}`, true, {
       nearest: [{ object: name, differs: 'member', text, isClose: false }],
     })
