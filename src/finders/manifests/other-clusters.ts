@@ -1,7 +1,8 @@
 /** Finds the Kubernetes versions, feature gates and API versions with which a refused object would be valid. */
 
 import { codeOf } from '../../base/errors.js'
-import { defaultKubernetesVersion, type KubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
+import { defaultKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
+import { memoized } from '../../base/memo.js'
 import { componentsOf } from '../../cluster/config/gate-effects.js'
 import { decodeLoosely } from '../../kubernetes/api/codec/body.js'
 import { dropGatedFields } from '../../kubernetes/api/gates/drop.js'
@@ -12,6 +13,7 @@ import { ApiError } from '../../kubernetes/api/meta/status.js'
 import { builtinRegistry, Registry, type ServedApis } from '../../kubernetes/api/registry.js'
 import { validateObjectMeta } from '../../kubernetes/api/validation/object-meta.js'
 import { validateAs } from '../../kubernetes/api/validation/older-releases.js'
+import { isDefinition } from './objects.js'
 import type { RehearsalSpec } from './rehearsal-spec.js'
 import { flagsOf, readApiChoice } from './served-apis.js'
 
@@ -36,8 +38,10 @@ export function otherClustersFor(object: KubeObject, spec: RehearsalSpec): strin
 
 /** Returns the flag that changes one gate so that the object is valid. */
 function helpfulGate(object: KubeObject, registry: Registry, own: ServedApis): string | undefined {
+  // No gate affects the validation of a CRD, which can take long.
+  if (isDefinition(object)) return undefined
   const kinds = registry.kinds().filter(({ kind }) => kind === object.kind)
-  for (const name of changeableGates(registry.kubernetesVersion)) {
+  for (const name of changeableGates(registry)) {
     const isOn = !isGateOn(name, own)
     const others = (names: readonly string[] = []): string[] => names.filter((one) => one !== name)
     const served = {
@@ -50,10 +54,11 @@ function helpfulGate(object: KubeObject, registry: Registry, own: ServedApis): s
   return undefined
 }
 
-const changeableGates = (version: KubernetesVersion): GateName[] =>
+const changeableGates = memoized(({ kubernetesVersion }: Registry): GateName[] =>
   (Object.keys(gateTable) as GateName[]).filter(
-    (name) => gateAt(name, version)?.isLocked === false && componentsOf(name).includes('apiServer'),
-  )
+    (name) => gateAt(name, kubernetesVersion)?.isLocked === false && componentsOf(name).includes('apiServer'),
+  ),
+)
 
 /** Resolves the settings as a check would. Returns undefined if a check would refuse them. */
 function changed(served: ServedApis): ServedApis | undefined {
