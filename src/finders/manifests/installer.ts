@@ -1,6 +1,7 @@
 /** A client for objects of any kind. Where the API server refuses a write, it returns a Refusal for the caller to report. */
 
 import { defined } from '../../base/assert.js'
+import { getOwn } from '../../base/records.js'
 import { mergePatchOf } from '../../faults/verdicts/merge-patch.js'
 import { apiVersionOf, type KubeObject } from '../../kubernetes/api/meta/object.js'
 import { ApiError } from '../../kubernetes/api/meta/status.js'
@@ -8,21 +9,29 @@ import type { Client } from '../../kubernetes/client/client.js'
 import { discover } from '../../kubernetes/client/discovery.js'
 import type { ResourceType } from '../../kubernetes/client/resources.js'
 import { ignoreNotFound } from '../../kubernetes/client/status-error.js'
-import { groupOf, isKind, type KindRef } from './objects.js'
+import type { WriteMode } from './input/sync-policy.js'
+import { KubectlWrites } from './install/kubectl-writes.js'
+import { groupOf, identityOf, isKind, type KindRef } from './objects.js'
 import type { HelmWrite } from './recording.js'
 import { intendedKind, type Refusal, refusalOf } from './refusal.js'
+import type { Release } from './rehearsal-spec.js'
 
 /** Cluster-scoped kinds that Kubernetes no longer serves, so that discovery does not give their scope. */
 const removedClusterKinds = ['policy/PodSecurityPolicy', 'extensions/PodSecurityPolicy']
 
 export class Installer {
+  /** Those of the release that is being written. */
+  writeModes: Release['writeModes']
   readonly #client: Client
+  readonly #kubectl: KubectlWrites
   #types: readonly ResourceType[] = []
   #builtInGroups: ReadonlySet<string> | undefined
   #builtIn: readonly KindRef[] | undefined
 
-  constructor(client: Client) {
+  /** `strictClient` has the server refuse unknown fields, as server-side apply always does. */
+  constructor(client: Client, strictClient: Client) {
     this.#client = client
+    this.#kubectl = new KubectlWrites(strictClient)
   }
 
   /** Reads which kinds are served. Call it once before any CRD exists, and again after creating one. */
@@ -54,13 +63,22 @@ export class Installer {
     return isClusterScoped ? { ...object, metadata } : object
   }
 
-  /** Applies on the server side, and takes over conflicting fields as Argo CD and Flux do. */
+  modeOf(object: KubeObject): WriteMode {
+    return getOwn(this.writeModes ?? {}, identityOf(object)) ?? {}
+  }
+
+  /** Writes with the object's verb. Server-side apply takes over conflicting fields, as it does in Argo CD and Flux. */
   async apply(given: KubeObject, dryRun = false): Promise<Refusal | undefined> {
     const type = this.typeOf(given)
     const object = this.scoped(given)
     if (!type) return unknownKind(object)
-    const options = { namespace: String(object.metadata.namespace ?? ''), fieldManager: 'kubectl', force: true, dryRun }
-    return refusalIn(this.#client.apply(type, object, options))
+    const { verb = 'apply', isDiffedOnServer } = this.modeOf(given)
+    const options = { namespace: String(object.metadata.namespace ?? ''), fieldManager: 'kubectl', force: true }
+    const applyOnServer = (dryRun: boolean): Promise<Refusal | undefined> =>
+      refusalIn(this.#client.apply(type, object, { ...options, dryRun }))
+    if (verb === 'apply') return applyOnServer(dryRun)
+    const refusal = isDiffedOnServer ? await applyOnServer(true) : undefined
+    return refusal ?? refusalIn(this.#kubectl.write(verb, type, object, dryRun))
   }
 
   /** Repeats a write that Helm made. Unlike apply(), it does not force conflicts. `previous` is the object as Helm last wrote it. */

@@ -30,7 +30,8 @@ export function refusalOf({ message = '', details, reason }: Status): Refusal {
   // Each cause is abridged by itself, so that none is lost.
   const causes = (details?.causes ?? []).flatMap((cause) => cause.message ?? [])
   const shown = causes.reduce((text, cause) => text.replace(cause, () => abridged(cause)), message)
-  const fields = (details?.causes ?? []).map((cause) => parseFieldPath(cause.field ?? ''))
+  // If the result of a patch cannot be decoded, the cause is `patch`, which is no field of the object.
+  const fields = (details?.causes ?? []).map(({ field = '' }) => (field === 'patch' ? [] : parseFieldPath(field)))
   const namesFields = fields.length > 0 && fields.every(({ length }) => length > 0)
   return { message: withinLimit(shown), field: fields[0] ?? [], ...(namesFields && { fields }), isInvalid: reason === 'Invalid' }
 }

@@ -8,6 +8,7 @@ import type { RunResult } from '../../cluster/sim/run.js'
 import type { KubeObject } from '../../kubernetes/api/meta/object.js'
 import type { ServedApis } from '../../kubernetes/api/registry.js'
 import type { Taint } from '../../kubernetes/api/types/core-v1.js'
+import type { WriteMode } from './input/sync-policy.js'
 import type { HelmFailure, HelmWrite, LaterStep } from './recording.js'
 import type { FieldPath, ManifestFinding, PodTimeline } from './types.js'
 
@@ -20,6 +21,13 @@ export interface NodeModel {
   readonly unschedulable?: boolean
 }
 
+/** A wave that Argo CD must finish before it goes on. */
+export interface Wave {
+  readonly name: string
+  readonly written: readonly KubeObject[]
+  readonly pruned: readonly KubeObject[]
+}
+
 /** One step of an installation or an upgrade. */
 export type Action =
   /** Applies the objects together. The rehearsal orders them by kind, so that a ConfigMap exists before a workload, for example. */
@@ -27,7 +35,13 @@ export type Action =
   | HelmWrite
   | { readonly type: 'delete'; readonly object: KubeObject }
   /** Waits until Jobs and hook Pods have succeeded, and other workloads are ready. `isForRelease` marks the wait of Helm's --wait. */
-  | { readonly type: 'wait'; readonly objects: readonly KubeObject[]; readonly description: string; readonly isForRelease?: true }
+  | {
+      readonly type: 'wait'
+      readonly objects: readonly KubeObject[]
+      readonly description: string
+      readonly isForRelease?: true
+      readonly wave?: Wave
+    }
   | { readonly type: 'fail'; readonly failure: HelmFailure }
 
 /** One version of the user's application: its objects, and the actions that install it or upgrade to it. */
@@ -35,6 +49,8 @@ export interface Release {
   /** The Helm version that the actions were recorded from, such as 'Helm 4.2.0'. Undefined for plain manifests. */
   readonly helm: string | undefined
   readonly actions: readonly Action[]
+  /** How the objects are written, by identityOf(), where that is not with server-side apply. */
+  readonly writeModes?: Readonly<Record<string, WriteMode>> | undefined
   /** True if Helm is always run with --wait, and false if it never is. Undefined if the release must work both ways. */
   readonly wait?: boolean | undefined
   /**

@@ -19,8 +19,10 @@ import type { ObjectEvent } from '../../faults/verdicts/invariants/observed.js'
 import type { KubeObject } from '../../kubernetes/api/meta/object.js'
 import type { HorizontalPodAutoscaler } from '../../kubernetes/api/types/autoscaling-v2.js'
 import type { PodDisruptionBudget } from '../../kubernetes/api/types/policy-v1.js'
+import { createClient } from '../../kubernetes/client/client.js'
 import { pods } from '../../kubernetes/client/resources.js'
 import { ignoreNotFound } from '../../kubernetes/client/status-error.js'
+import { createActorTransport } from '../../kubernetes/client/transport-actor.js'
 import { createStoreClient, type StoreClient } from '../../store/client.js'
 import { Disks } from './disks.js'
 import { Installer } from './installer.js'
@@ -101,7 +103,9 @@ export class Rehearsal {
       },
     )
     this.ledger = new Ledger(sim, this.pods)
-    this.installer = new Installer(sim.client)
+    const transport = createActorTransport(sim.context)
+    const strictClient = createClient({ transport, clock: sim.context.clock, userAgent: 'argocd-controller', fieldValidation: 'Strict' })
+    this.installer = new Installer(sim.client, strictClient)
     this.disks = new Disks(this, () => this.ledger.now())
     this.rest = new Rest({
       sim,

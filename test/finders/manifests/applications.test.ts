@@ -115,6 +115,7 @@ t.test('Argo CD Applications and ApplicationSets are built from Helm, directory 
         helmGlobals: { chartHome: '../..' },
         helmCharts: [{ name: 'echo', valuesInline: { a: 'inflated' } }],
       },
+      'argo-values.yaml': { 'kustomize.buildOptions': '--enable-helm' },
       'argo/all.yaml': [
         application('chart', { path: 'echo', helm }),
         application(
@@ -180,7 +181,11 @@ t.test('a chart of Applications is rendered with its defaults, unless an Applica
   const applications = async () => Object.keys(await follow(root)).filter((name) => name.startsWith('application/'))
   t.strictSame(await applications(), ['application/argocd/first'])
   write(root, {
-    'root.yaml': application('root', { path: 'apps', helm: { values: 'name: second' } }, { destination: { namespace: 'argocd' } }),
+    'root.yaml': application(
+      'root',
+      { path: 'apps', helm: { values: 'name: second' } },
+      { destination: { name: 'in-cluster', namespace: 'argocd' } },
+    ),
   })
   t.strictSame(await applications(), ['application/argocd/root', 'application/argocd/second'])
 })

@@ -31,7 +31,7 @@ export const helmRelease = (name, chart, more = {}) =>
 
 export const application = (name, source, more = {}) =>
   object('argoproj.io/v1alpha1', 'Application', name, 'argocd', {
-    spec: { source: { repoURL, ...source }, destination: { namespace: 'shop' }, ...more },
+    spec: { source: { repoURL, ...source }, project: 'default', destination: { name: 'in-cluster', namespace: 'shop' }, ...more },
   })
 
 /** The files of a chart with one ConfigMap, whose `data.values` lists the values a, b, c and d and then the release's namespace. */

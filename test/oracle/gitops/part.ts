@@ -1,13 +1,17 @@
 /** `npm run oracle -- gitops TOOL` compares the check of repositories with the real controllers. README.md has the options. */
 import { mkdirSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import { argo } from './argo/tool.js'
 import { namesOf } from './cases.js'
 import { agrees, compareCases, grades } from './compare.js'
 import { flux } from './flux/tool.js'
 import type { Tool } from './tool.js'
 import { noPrograms } from './upstream.js'
 
-const tools = new Map<string, Tool>([['flux', flux]])
+const tools = new Map<string, Tool>([
+  ['flux', flux],
+  ['argo', argo],
+])
 const agreementMin = 0.95
 
 function parseOptions(args: string[]) {

@@ -6,8 +6,9 @@ import { matchesLabels } from '../../../kubernetes/api/meta/labels.js'
 import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
 import { mergePatch } from '../../../kubernetes/api/patch/merge-patch.js'
 import { queryOf } from '../../../kubernetes/api/scheduling/pod-info.js'
+import { isDns1123Subdomain } from '../../../kubernetes/api/validation/names.js'
 import { valueAt } from '../objects.js'
-import { cannotFollow, type Fields, fieldsAt, listAt, mapStrings, textAt } from './fields.js'
+import { cannotFollow, type Fields, fieldsAt, listAt, mapStrings, SyncFailure, textAt } from './fields.js'
 
 /** The data and services that the generators need. Paths are relative to the root of a repository, and have forward slashes. */
 export interface GeneratorSources {
@@ -44,7 +45,12 @@ export async function applicationsOf(set: KubeObject, sources: GeneratorSources)
       applications.push({ ...fields, apiVersion: set.apiVersion, kind: 'Application', metadata } as KubeObject)
     }
   }
-  return applications
+  const names = applications.map(({ metadata }) => metadata.name)
+  const invalid = names.find((name, i) => names.indexOf(name) < i || isDns1123Subdomain(name).length > 0)
+  if (invalid === undefined) return applications
+  const problem =
+    isDns1123Subdomain(invalid).length > 0 ? `an Application with the invalid name "${invalid}"` : `two Applications named ${invalid}`
+  throw new SyncFailure(`it generates ${problem}`, { field: ['spec', 'template', 'metadata', 'name'] })
 }
 
 async function parametersOf(generator: unknown, context: Context): Promise<Fields[]> {
@@ -62,7 +68,12 @@ async function parametersOf(generator: unknown, context: Context): Promise<Field
 }
 
 const generators: Readonly<Record<string, (settings: Fields, context: Context) => Promise<Fields[]>>> = {
-  async list(settings) {
+  async list(settings, { isGoTemplate }) {
+    const values = listAt(settings, 'elements').flatMap((one) =>
+      Object.values({ ...fieldsAt(one), values: '', ...fieldsAt(one, 'values') }),
+    )
+    if (!isGoTemplate && values.some((value) => typeof value !== 'string'))
+      throw new SyncFailure('without goTemplate, the values of its list must be strings', { field: ['spec', 'generators'] })
     const fromYaml = parseYamlDocuments(textAt(settings, 'elementsYaml') ?? '')[0]?.value
     return [...listAt(settings, 'elements'), ...listAt(fromYaml)].filter(isRecord)
   },
@@ -74,7 +85,8 @@ const generators: Readonly<Record<string, (settings: Fields, context: Context) =
     return selected
   },
   async matrix(settings, context) {
-    const [first, second] = listAt(settings, 'generators')
+    const [first, second, third] = listAt(settings, 'generators')
+    if (!second || third) throw new SyncFailure('its matrix needs exactly two generators', { field: ['spec', 'generators'] })
     const product: Fields[] = []
     for (const left of await parametersOf(first, context)) {
       // The second generator can use the parameters of the first. Its `values` are rendered later, with its own parameters too.

@@ -6,13 +6,14 @@
 import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
 import { isHook } from '../../../kubernetes/api/meta/release-hooks.js'
 import { identityOf, isBatch, isWorkload } from '../objects.js'
-import type { Action } from '../rehearsal-spec.js'
+import type { Action, Release } from '../rehearsal-spec.js'
 import type { Entry, ReleaseEvent } from './entries.js'
 
 export interface Plan {
   /** The objects that the actions write. A hook that runs twice can have two entries. */
   readonly entries: readonly Entry[]
   readonly actions: readonly Action[]
+  readonly writeModes?: Release['writeModes']
   /** The hooks that do not run, such as a pre-upgrade hook at an installation. */
   readonly idleHooks: readonly KubeObject[]
   /** True if Helm is always run with --wait, false if it never is, and undefined if that is unknown. */

@@ -20,6 +20,7 @@ import { type CheckInput, existsAlready } from './gitops.js'
 import { ownNamesOf } from './own-names.js'
 import { deletedBy, deletionClause, objectsOf, type Plan } from './plan.js'
 import { recordedPlan } from './recorded-plan.js'
+import type { Sync } from './sync-policy.js'
 
 interface Input extends Pick<CheckInput, 'sync' | 'upgradeSync' | 'absentNamespaces'> {
   /** The plain manifests of the installation, and of the upgrade if there is one. A chart's objects are in `recording`. */
@@ -68,13 +69,14 @@ export function planReleases(input: Input, assumed: Assumptions): Plans {
  * the rest of the chart.
  */
 function planOf(
-  { recording, namespace }: Input,
+  { recording, namespace, sync, upgradeSync }: Input,
   event: ReleaseEvent,
   entries: readonly Entry[],
   toDelete: KubeObject[],
   assumed: Assumptions,
 ): Plan {
-  const plain = annotatedPlan(entries, event, toDelete, assumed)
+  const ownSync = event === 'install' ? sync : upgradeSync
+  const plain = { ...annotatedPlan(entries, event, toDelete, assumed, ownSync), writeModes: ownSync && writeModesOf(entries, ownSync) }
   const recorded = event === 'install' ? recording?.install : recording?.upgrade
   if (!recorded) return plain
   const chart = recordedPlan(recorded, event, namespace)
@@ -91,6 +93,14 @@ function planOf(
     ],
     idleHooks: [...plain.idleHooks, ...chart.idleHooks],
   }
+}
+
+function writeModesOf(entries: readonly Entry[], { policyOf }: Sync): Release['writeModes'] {
+  const modes = objectsOf(entries.filter(({ manifest }) => !existsAlready(manifest))).flatMap((object) => {
+    const { verb = 'apply', isDiffedOnServer } = policyOf(object)
+    return verb === 'apply' ? [] : [[identityOf(object), { verb, isDiffedOnServer }]]
+  })
+  return Object.fromEntries(modes)
 }
 
 /** The entries of the upgrade. An object that is created only once stays as the first release has it. */
@@ -210,6 +220,7 @@ function releaseOf(plans: Plans, plan: Plan, { assumedObjects, absent }: Supply)
   return {
     helm: plans.recording?.install.helm,
     actions: actionsWith(assumedObjects, plan, plans.ownNames),
+    writeModes: plan.writeModes,
     wait: plan.wait,
     absent,
     active: [...assumedObjects, ...objectsOf(entries).filter(affectsPods)],

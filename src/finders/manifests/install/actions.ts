@@ -17,6 +17,7 @@ import { reportStuck } from '../rules/stuck.js'
 import { EarlyWebhooks } from './early-webhooks.js'
 import { reportMissing } from './missing.js'
 import type { Progress } from './progress.js'
+import { awaitWave } from './waves.js'
 import { applyAll, repeatWrite, reportRefusal } from './writes.js'
 
 /** The time that a hook Pod gets to exit, beyond the longest delay in the manifests. */
@@ -33,6 +34,7 @@ export async function performActions(progress: Progress): Promise<void> {
     const brokenBefore = run.broken.size
     webhooks.observe(action)
     await perform(progress, action)
+    if (action.type === 'wait' && action.wave) await awaitWave(progress, action.wave)
     if (action.type === 'wait') webhooks.afterWait(action.isForRelease ?? false)
     const hasFailed = action.type === 'fail' || (action.type === 'wait' && run.broken.size > brokenBefore)
     if (hasFailed && step === 'install') run.failedAction ??= action

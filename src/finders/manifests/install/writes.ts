@@ -122,7 +122,9 @@ function verbOf(recorded: HelmWrite, existing: KubeObject | undefined): HelmWrit
   return existing ? 'patch' : 'create'
 }
 
-/** Reports a failed write. `helm` is the program that sent it, such as 'Helm 4.2.0', and is absent for a plain server-side apply. */
+const verbNames = { apply: 'server-side apply', 'client-apply': 'kubectl apply', replace: 'kubectl replace' } as const
+
+/** Reports a failed write. `helm` is the program that sent it, such as 'Helm 4.2.0', and is absent for plain manifests. */
 export function reportRefusal({ ledger, installer, spec }: Rehearsal, failure: HelmFailure, helm?: string): void {
   const { rule, message, field, fields, isInvalid, changes } = failure
   const object = installer.scoped(failure.object)
@@ -137,7 +139,7 @@ export function reportRefusal({ ledger, installer, spec }: Rehearsal, failure: H
       remedy: "Change the chart as Helm's message asks.",
     })
   const isUpgrade = rule === 'upgrade-refused'
-  const what = `${isUpgrade ? 'to upgrade ' : ''}${describeObject(object)} with ${helm ?? 'server-side apply'}`
+  const what = `${isUpgrade ? 'to upgrade ' : ''}${describeObject(object)} with ${helm ?? verbNames[installer.modeOf(failure.object).verb ?? 'apply']}`
   const intended = installer.intendedKindOf(object)
   const hint = intended ? ` The kind ${intended.kind} is in ${intended.apiVersion}.` : otherClustersFor(object, spec)
   ledger.add({

@@ -75,6 +75,7 @@ function unresolvedObjects({ spec, ledger }: Rehearsal, touchedByUpgrade: readon
 async function deploy(progress: Progress): Promise<void> {
   const { run, step, release, ruleOf } = progress
   const sinceMs = run.ledger.now()
+  run.installer.writeModes = release.writeModes
   await runPhase(run, { step, occasion: step === 'install' ? 'when it is installed' : 'during the upgrade', ruleOf }, async () => {
     run.ledger.act(release.helm ? `${release.helm} ${step}s the chart` : `The ${step === 'install' ? '' : 'new '}manifests are applied`)
     await performActions(progress)

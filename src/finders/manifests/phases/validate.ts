@@ -36,7 +36,7 @@ export async function validate(run: Rehearsal): Promise<void> {
   reportMissingNamespaces(run)
 }
 
-/** Reports the objects that Flux would refuse for lack of a namespace. It runs last, since a custom resource's scope comes from its CRD. */
+/** Reports the objects that Flux or Argo CD would refuse for lack of a namespace. It runs last, since a custom resource's scope comes from its CRD. */
 function reportMissingNamespaces({ spec, installer, ledger }: Rehearsal): void {
   const namespaced = spec.withoutNamespace?.filter((object) => installer.typeOf(object)?.namespaced) ?? []
   if (namespaced.length > 0) ledger.beginPhase('validate')
@@ -45,8 +45,8 @@ function reportMissingNamespaces({ spec, installer, ledger }: Rehearsal): void {
       rule: 'refused',
       object,
       field: ['metadata', 'namespace'],
-      message: `Flux refuses to apply ${object.kind} ${object.metadata.name}, because it names no namespace.`,
-      remedy: 'Set metadata.namespace, the namespace of the kustomization, or spec.targetNamespace of the Flux Kustomization.',
+      message: `${object.kind} ${object.metadata.name} is not applied, because neither it nor its application names a namespace.`,
+      remedy: 'Set metadata.namespace, spec.targetNamespace of the Flux Kustomization, or spec.destination.namespace of the Application.',
     })
 }
 
@@ -68,6 +68,7 @@ async function applyUnvalidated(run: Rehearsal): Promise<void> {
   const replaced = new Set([...(upgrade?.unvalidated ?? []), ...(upgrade?.removed ?? [])].map(identityOf))
   for (const current of releases) {
     const { unvalidated } = current
+    installer.writeModes = current.writeModes
     const isFirst = current === release
     ledger.act(isFirst ? 'The manifests are applied' : 'The new manifests are applied')
     // CRDs come first, so that their custom resources are served.

@@ -46,6 +46,8 @@ export interface Content {
   readonly mayBeEmpty?: boolean
   /** It is also given the objects of the base revision. Default: server-side apply, and nothing is kept from pruning. */
   readonly policyOf?: PolicyOf
+  /** Gets all the objects, with their namespaces filled in, when the charts have been rendered. It may throw a SyncFailure. */
+  readonly verify?: (manifests: readonly Manifest[]) => void
   /** Plain data that changes whenever `policyOf` does, or anything else that decides the outcome and is not in the objects. */
   readonly settings?: unknown
 }
@@ -96,6 +98,10 @@ export interface Follower {
   find(kind: string, namespace: string, name: string): KubeObject | undefined
   /** The objects of one kind that the applications of the same root deploy. */
   list(kind: string): KubeObject[]
+  /** The objects of one kind in the repository's files, whether or not anything deploys them. */
+  listWritten(kind: string): KubeObject[]
+  /** Whether one YAML file of the repository, or one ConfigMap of the input, has all these texts. */
+  readonly mentions: (...texts: string[]) => boolean
   /**
    * Returns the checked repository if `url` is undefined or refers to it, and otherwise downloads `url`. `path` is the path that the object
    * needs, which helps to recognize the checked repository.

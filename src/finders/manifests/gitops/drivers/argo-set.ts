@@ -6,7 +6,7 @@ import { parseYamlDocuments } from '../../../../kubernetes/api/codec/yaml.js'
 import { valueAt } from '../../objects.js'
 import type { Manifest } from '../../types.js'
 import { applicationsOf, type GeneratorSources } from '../application-set.js'
-import { cannotFollow, type Fields } from '../fields.js'
+import { cannotFollow, type Fields, SyncFailure, textsAt } from '../fields.js'
 import { dataOf } from '../variables.js'
 import type { Content, Follower } from './application.js'
 import type { Repository } from './repository.js'
@@ -23,14 +23,18 @@ export async function followApplicationSet(set: Manifest, follower: Follower): P
   ): Promise<[Repository, string[]]> => {
     const { base } = picomatch.scan(pattern)
     const repository = await follower.repositoryAt(url, revision, base)
-    // In a pattern for files, Git lets * match a slash too.
-    const matches = picomatch(pattern.replace(/^\.?\/|\/$/g, '') || '.', { bash: !isFolder })
+    // In a pattern for files, Git lets * match a slash too. In one for folders, Go's path.Match() lets not even ** do so.
+    const plain = { nobrace: true, noext: true, nonegate: true }
+    const matches = isFolder
+      ? picomatch(pattern.replace(/\*+/g, '*') || '.', plain)
+      : picomatch(pattern.replace(/^\.\//, '') || '.', { ...plain, bash: true })
     const found = [...repository.walk(repository.root, (folder) => !/^(\.|node_modules$)/.test(basename(folder)))]
     return [
       repository,
       found.flatMap((one) => (one.isFolder === isFolder ? repository.nameOf(one.path) : [])).filter((name) => matches(name)),
     ]
   }
+  const isStrict = textsAt(set.object, 'spec', 'goTemplateOptions').includes('missingkey=error')
   const sources: GeneratorSources = {
     folders: async (url, revision, pattern) => (await matching(url, revision, pattern, true))[1],
     async files(url, revision, pattern) {
@@ -38,7 +42,7 @@ export async function followApplicationSet(set: Manifest, follower: Follower): P
       return paths.map((path) => ({ path, text: repository.readText(join(repository.root, path)) }))
     },
     clusters: () => clustersOf(follower),
-    execute: (templates, parameters) => execute(templates, parameters, follower.tools),
+    execute: (templates, parameters) => execute(isStrict ? templates.map(requiringKeys) : templates, parameters, follower.tools),
   }
   const applications = await applicationsOf(set.object, sources)
   if (applications.length === 0) throw cannotFollow('its generators give no Application')
@@ -47,7 +51,7 @@ export async function followApplicationSet(set: Manifest, follower: Follower): P
 }
 
 /** Argo CD knows its own cluster, and one for each Secret with this label. */
-function clustersOf({ list }: Follower): Fields[] {
+export function clustersOf({ list }: Follower): Fields[] {
   const own = { name: 'in-cluster', server: 'https://kubernetes.default.svc' }
   const registered = list('Secret')
     .filter((secret) => valueAt(secret, 'metadata', 'labels', 'argocd.argoproj.io/secret-type') === 'cluster')
@@ -58,6 +62,19 @@ function clustersOf({ list }: Follower): Fields[] {
     })
   const all = registered.some(({ server }) => server === own.server) ? registered : [...registered, own]
   return all.map((one) => ({ ...one, project: '', nameNormalized: one.name.toLowerCase().replace(/[^-a-z\d.]/g, '-') }))
+}
+
+/** Helm cannot be told to fail for a missing key, so this makes each field, such as `.path.basename`, test for its keys first. */
+function requiringKeys(template: string): string {
+  const required = (text: string, variable: string | undefined, path: string | undefined): string => {
+    if (path === undefined) return text
+    const keys = path.split('.').slice(1)
+    const ownerOf = (i: number): string => [variable, ...keys.slice(0, i)].join('.') || '.'
+    const tests = keys.map((key, i) => `(or (hasKey ${ownerOf(i)} "${key}") (fail "map has no entry for key ${key}"))`)
+    return `(and ${tests.join(' ')} ${text})`
+  }
+  const fieldOrLiteral = /"(?:\\.|[^"\\])*"|`[^`]*`|\/\*.*?\*\/|(?<![\w)$])(\$\w*|)((?:\.[A-Za-z_]\w*)+)/gs
+  return template.replace(/\{\{.*?\}\}/gs, (action) => action.replace(fieldOrLiteral, required))
 }
 
 /** Executes Argo CD's templates by wrapping them in a temporary Helm chart. Both tools use Go templates with the Sprig functions. */
@@ -72,6 +89,14 @@ async function execute(templates: readonly string[], parameters: readonly Fields
     .add('values.yaml', { content: exactJson({ parameters }) })
     .add('templates/_template.tpl', { content: definitions.join('\n') })
     .add('templates/rows.yaml', { content: rows })
-  const output = await tools.template(tools.release(tools.workspace.write(staging), 'application-set', 'default'))
+  const output = await tools
+    .template(tools.release(tools.workspace.write(staging), 'application-set', 'default'))
+    .catch((error: unknown) => {
+      if (!(error instanceof SyncFailure)) throw error
+      const [, lacking] = /function "(slugify|normalize)" not defined/.exec(error.message) ?? []
+      throw lacking
+        ? cannotFollow(`the check does not model ${lacking} here`)
+        : new SyncFailure(error.message, { field: ['spec', 'template'] })
+    })
   return valueAt(parseYamlDocuments(output)[0]?.value, 'rows') as string[][]
 }

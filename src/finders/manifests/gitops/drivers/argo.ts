@@ -1,196 +1,147 @@
-/** Builds the objects of an Argo CD Application, as its repo server does. */
-import { basename, join, relative, resolve, sep } from 'node:path'
+/** Builds the objects of an Argo CD Application, and refuses what its controller would. */
+import { join } from 'node:path'
 import picomatch from 'picomatch'
-import { getOwn } from '../../../../base/records.js'
-import { readText } from '../../../../cluster/threads/handle/drivers/manifests.js'
-import { toYaml } from '../../../../kubernetes/api/codec/yaml-text.js'
+import { isMisspelling } from '../../../../base/nearest.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
-import { readOutput } from '../../helm/drivers/templates.js'
-import type { PolicyOf } from '../../input/sync-policy.js'
-import { annotationList, valueAt } from '../../objects.js'
+import { isHook } from '../../../../kubernetes/api/meta/release-hooks.js'
+import { annotationOf, namespaceObject, valueAt } from '../../objects.js'
 import type { Manifest } from '../../types.js'
-import { cannotFollow, type Fields, fieldsAt, listAt, textAt, textsAt } from '../fields.js'
-import { type Chart, type Content, type Follower, folderIn } from './application.js'
-import { chartIn, remoteChart } from './charts.js'
-import { withOverrides } from './flux-kustomization.js'
-import { kustomizationOf, kustomize } from './kustomize.js'
-import { Repository } from './repository.js'
-import { digestOf } from './workspace.js'
-
-/** One of an Application's sources, with its folder unless it is a chart of a Helm repository. */
-interface Source {
-  readonly application: KubeObject
-  readonly fields: Fields
-  readonly namespace: string
-  readonly local?: { readonly repository: Repository; readonly folder: string }
-}
-
-export const sourcesOf = (application: KubeObject): Fields[] =>
-  (listAt(application, 'spec', 'sources').length > 0
-    ? listAt(application, 'spec', 'sources')
-    : [valueAt(application, 'spec', 'source')]
-  ).map((one) => fieldsAt(one))
-
-const repositoryOf = (source: Fields, path: string, follower: Follower): Promise<Repository> =>
-  follower.repositoryAt(textAt(source, 'repoURL'), textAt(source, 'targetRevision'), path)
+import { checkObjectsInProject, checkSpecInProject, type Destination } from '../argo-project.js'
+import { argoPolicy, syncOptionsOf, unsupportedAnnotations, unsupportedOptions } from '../argo-sync.js'
+import { cannotFollow, fieldsAt, SyncFailure, textAt } from '../fields.js'
+import { type Chart, type Content, type Follower, folderIn, requireSupport } from './application.js'
+import { chartOf, rendered } from './argo-chart.js'
+import { filesOf, kustomized } from './argo-files.js'
+import { clustersOf } from './argo-set.js'
+import { builders, hasSeveralSources, repositoryOf, type Source, sourcesOf, withEffectiveOptions } from './argo-source.js'
+import { kustomizationOf } from './kustomize.js'
 
 /** Throws 'InvalidManifest' or 'FileUnusable'. */
-export async function followApplication(application: KubeObject, follower: Follower): Promise<Content> {
-  const namespace = textAt(application, 'spec', 'destination', 'namespace') ?? 'default'
+export async function followApplication(declaration: Manifest, follower: Follower): Promise<Content> {
+  const application = declaration.object
+  const options = syncOptionsOf(application)
+  for (const name of [...unsupportedOptions(options), ...unsupportedAnnotations(application)])
+    follower.application.unsupported.set(name, application)
+  const given = textAt(application, 'spec', 'destination', 'namespace')
+  const namespace = given ?? 'default'
+  const cluster = destinationOf(application, follower)
+  const project = projectOf(application, follower)
+  if (project) checkSpecInProject(project, sourcesOf(application), cluster, given ?? '')
+  const createsNamespace = given !== undefined && options.includes('CreateNamespace=true')
+  const { manifests, charts } = await build(application, namespace, follower)
+  const managed = createsNamespace ? managedNamespace(declaration, namespace) : []
+  const automated = fieldsAt(application, 'spec', 'syncPolicy', 'automated')
+  return {
+    manifests: [...managed, ...manifests],
+    ...{ charts, namespace, createsNamespace, isSynced: true, requiresNamespaces: given === undefined },
+    prunes: automated['prune'] === true && automated['enabled'] !== false,
+    policyOf: (object) => argoPolicy(application, object),
+    verify(objects) {
+      const all = objects.filter(({ locate }) => locate !== managed[0]?.locate)
+      requireNames(all, application)
+      if (project) checkObjectsInProject(project, all, cluster)
+    },
+    settings: [
+      options,
+      annotationOf(application, 'argocd.argoproj.io/compare-options'),
+      valueAt(application, 'spec', 'ignoreDifferences'),
+      cluster,
+      project?.['spec'],
+    ],
+  }
+}
+
+async function build(application: KubeObject, namespace: string, follower: Follower): Promise<{ manifests: Manifest[]; charts: Chart[] }> {
   const manifests: Manifest[] = []
   const charts: Chart[] = []
-  for (const fields of sourcesOf(application)) {
+  for (const [i, fields] of sourcesOf(application).entries()) {
+    const field = hasSeveralSources(application) ? ['spec', 'sources', i] : ['spec', 'source']
+    const source = { application, fields, field, namespace }
+    const [url, path, chartName] = ['repoURL', 'path', 'chart'].map((name) => textAt(fields, name))
     if (fields['plugin']) throw cannotFollow('it needs a plugin of Argo CD, and a check runs none')
-    const path = textAt(fields, 'path')
-    if (textAt(fields, 'chart') || textAt(fields, 'repoURL')?.startsWith('oci://')) {
-      const chart = await chartOf({ application, fields, namespace }, follower)
+    if (!url || !(path ?? chartName ?? (hasSeveralSources(application) && fields['ref'])))
+      throw new SyncFailure('its source needs a repoURL, and a path or a chart', { field })
+    if (chartName && !textAt(fields, 'targetRevision')) throw new SyncFailure('its chart needs a targetRevision', { field })
+    if (chartName || (path && url.startsWith('oci://'))) {
+      const chart = await chartOf(source, follower)
       // A chart whose values name a repository may declare further Applications, so it is rendered now.
       if (chart.namesRepository) manifests.push(...(await rendered(chart, follower)))
       else charts.push(chart)
     } else if (path !== undefined) {
+      if (path.startsWith('/')) throw new SyncFailure('its path must not be absolute', { field: [...field, 'path'] })
       const repository = await repositoryOf(fields, path, follower)
-      const local = { repository, folder: folderIn(repository, path, follower) }
-      manifests.push(...(await objectsOf({ application, fields, namespace, local }, follower)))
-    } else if (!fields['ref']) throw cannotFollow('its source has neither a path nor a chart')
+      const local = { repository, folder: folderIn(repository, path, follower, [...field, 'path']) }
+      manifests.push(...(await objectsOf(withEffectiveOptions({ ...source, local }, follower), follower)))
+      requireWatchedFiles({ ...source, local }, follower)
+    }
   }
-  const prunes = valueAt(application, 'spec', 'syncPolicy', 'automated', 'prune') === true
-  const options = textsAt(application, 'spec', 'syncPolicy', 'syncOptions')
-  const policyOf: PolicyOf = (object) => ({
-    isKept: annotationList(object, 'argocd.argoproj.io/sync-options').includes('prune=false'),
-    isRecreated: options.includes('Force=true') && options.includes('Replace=true'),
-  })
-  const createsNamespace = options.includes('CreateNamespace=true')
-  return { manifests, charts, namespace, prunes, isSynced: true, policyOf, settings: options, createsNamespace }
+  return { manifests, charts }
 }
 
 async function objectsOf(source: Required<Source>, follower: Follower): Promise<Manifest[]> {
-  const { fields, local } = source
-  const { repository, folder } = local
-  const isExplicit = ['helm', 'kustomize', 'directory'].some((type) => fields[type])
-  if (fields['helm'] || (!isExplicit && repository.hasFile(join(folder, 'Chart.yaml'))))
-    return rendered(await chartOf(source, follower), follower)
-  if (!fields['kustomize'] && (isExplicit || !kustomizationOf(repository, folder))) return filesOf(source)
-  const edit = (written: Fields | undefined): Fields => {
-    if (!written) throw cannotFollow(`"${repository.nameOf(folder)}" has no kustomization.yaml`)
-    return withKustomizeOptions(written, fieldsAt(fields, 'kustomize'))
-  }
-  return kustomize({ ...local, edit, assumed: follower.application.assumed }, follower.tools)
-}
-
-function withKustomizeOptions(written: Fields, options: Fields): Fields {
-  const images = textsAt(options, 'images').map((text) => {
-    const [, name, newName, newTag, digest] = /^(?:([^=]+)=)?(.+?)(?::([^:/@]+))?(?:@(.+))?$/.exec(text) ?? []
-    return { name: name ?? newName, ...(name && { newName }), ...(newTag && { newTag }), ...(digest && { digest }) }
-  })
-  const replicas = listAt(options, 'replicas').map((one) => ({ name: textAt(one, 'name'), count: Number(valueAt(one, 'count')) }))
-  const result = withOverrides(written, { ...options, images, replicas })
-  if (options['commonAnnotations'])
-    result['commonAnnotations'] = { ...fieldsAt(written, 'commonAnnotations'), ...fieldsAt(options, 'commonAnnotations') }
-  const scope = { includeSelectors: !options['labelWithoutSelector'], includeTemplates: options['labelIncludeTemplates'] === true }
-  if (options['commonLabels']) result['labels'] = [...listAt(written, 'labels'), { pairs: options['commonLabels'], ...scope }]
-  return result
-}
-
-async function filesOf({ fields, local: { repository, folder } }: Required<Source>): Promise<Manifest[]> {
-  const options = fieldsAt(fields, 'directory')
-  const matches = (field: string, path: string): boolean | undefined => {
-    const pattern = textAt(options, field)
-    // In these patterns, * also matches a slash.
-    return pattern === undefined
-      ? undefined
-      : picomatch.isMatch(relative(folder, path).replaceAll(sep, '/'), pattern, { bash: true, dot: true })
-  }
-  const manifests: Manifest[] = []
-  for (const { path, isFolder } of repository.walk(folder, () => options['recurse'] === true)) {
-    if (isFolder || !/\.(ya?ml|json|jsonnet)$/.test(path) || matches('include', path) === false || matches('exclude', path)) continue
-    if (path.endsWith('.jsonnet')) throw cannotFollow(`"${repository.nameOf(path)}" needs Jsonnet, which a check does not run`)
-    const text = repository.readText(path)
-    // Argo CD ignores the files that do not resemble a manifest.
-    const isManifest = ['apiVersion', 'kind', 'metadata'].every((word) => text.includes(word))
-    if (isManifest && !text.includes('+argocd:skip-file-rendering'))
-      manifests.push(...(await readText(text, path, { isSaved: true, origin: `"${repository.nameOf(path)}"` })))
-  }
-  return manifests
-}
-
-/**
- * Parses Helm's output, and drops each manifest's `helm` mark. The mark excuses removed API versions in charts that were rendered without
- * knowing the cluster's versions, and here Helm knew them.
- */
-const read = async (output: string, chart: string): Promise<Manifest[]> =>
-  (await readOutput(chart, output)).map(({ helm: _, ...one }) => one)
-
-async function rendered(chart: Chart, { tools }: Follower): Promise<Manifest[]> {
-  const release = await chart.release()
-  const output = await tools.template(release)
-  return tools.workspace.once(['read', release.chart, output], () => read(output, release.chart))
-}
-
-async function chartOf(source: Source, follower: Follower): Promise<Chart & { readonly namesRepository: boolean }> {
-  const { application, fields, namespace, local } = source
-  const { tools } = follower
-  const options = fieldsAt(fields, 'helm')
-  const url = textAt(fields, 'repoURL') ?? ''
-  // Argo CD writes the address of an OCI registry without a scheme.
-  const remote = { repository: url.includes('://') ? url : `oci://${url}`, name: textAt(fields, 'chart') }
-  const version = textAt(fields, 'targetRevision')?.replace(/^HEAD$/, '*')
-  const chart = local ? chartIn(local.repository, local.folder, tools) : remoteChart({ ...remote, version }, tools)
-  const files = await Promise.all(textsAt(options, 'valueFiles').map((file) => valueFile(expanded(file, source), source, follower)))
-  const inline = options['valuesObject'] ? toYaml(options['valuesObject']) : (textAt(options, 'values') ?? '')
-  const parameters = listAt(options, 'parameters')
-  const pairs = (isString: boolean): string[] =>
-    parameters
-      .filter((one) => (valueAt(one, 'forceString') === true) === isString)
-      .map((one) => `${textAt(one, 'name')}=${withEscapedCommas(expanded(String(valueAt(one, 'value') ?? ''), source))}`)
-  const ofFiles = await Promise.all(
-    listAt(options, 'fileParameters').map(async (one) => {
-      const text = await valueFile(textAt(one, 'path') ?? '', source, follower)
-      return `${textAt(one, 'name')}=${typeof text === 'string' ? text.replace(/[\\,{]/g, '\\$&') : ''}`
-    }),
-  )
-  const name = textAt(options, 'releaseName') ?? application.metadata.name
-  const settings = { set: pairs(false), setString: [...pairs(true), ...ofFiles], skipCrds: options['skipCrds'] === true }
-  return {
-    name: remote.name ?? basename(local?.folder ?? url),
-    digest: digestOf([chart.digest, name, namespace, files, inline, settings, options['apiVersions']]),
-    namesRepository: [...files, inline].some((text) => typeof text === 'string' && text.includes('repoURL')),
-    read,
-    async release() {
-      const release = tools.release(await chart.load(), name, textAt(options, 'namespace') ?? namespace)
-      const copy = new Repository(release.chart)
-      const texts = files.map((one) => (typeof one === 'string' ? one : valuesIn(copy, resolve(copy.root, one.inChart), source)))
-      const apiVersions = [...(release.apiVersions ?? []), ...textsAt(options, 'apiVersions')]
-      return { ...release, ...settings, apiVersions, values: [...texts, inline].map((text) => tools.workspace.writeValues(text)) }
-    },
-  }
-}
-
-/** A value in braces is a list for Helm's --set, and keeps its commas. */
-const withEscapedCommas = (value: string): string => (/^\{.*\}$/s.test(value) ? value : value.replace(/(?<!\\),/g, '\\,'))
-
-/** Replaces the variables of Argo CD's build environment that are known without a commit. */
-function expanded(text: string, { application, fields, namespace }: Source): string {
-  const known = {
-    ...{ NAME: application.metadata.name, NAMESPACE: namespace, SOURCE_PATH: textAt(fields, 'path') },
-    ...{ SOURCE_REPO_URL: textAt(fields, 'repoURL'), SOURCE_TARGET_REVISION: textAt(fields, 'targetRevision') },
-  }
-  return text.replace(/\$\{ARGOCD_APP_(\w+)\}|\$ARGOCD_APP_(\w+)/g, (_, a?: string, b?: string) => getOwn(known, a ?? b ?? '') ?? 'unknown')
-}
-
-const valuesIn = (repository: Repository, path: string, { fields }: Source): string =>
-  valueAt(fields, 'helm', 'ignoreMissingValueFiles') === true && !repository.has(path) ? '' : repository.readText(path)
-
-/** The file's text, or its path if it is part of a chart that has not been downloaded yet. */
-async function valueFile(file: string, source: Source, follower: Follower): Promise<string | { readonly inChart: string }> {
-  if (/^[\w+-]+:\/\//.test(file)) throw cannotFollow(`its values file ${file} is not in a repository`)
-  const [, ref, path = ''] = /^\$([^/]+)\/(.*)$/.exec(file) ?? []
-  if (ref !== undefined) {
-    const other = sourcesOf(source.application).find((one) => one['ref'] === ref)
-    if (!other) throw cannotFollow(`none of its sources has the ref "${ref}", which its values file names`)
-    const repository = await repositoryOf(other, path, follower)
-    return valuesIn(repository, join(repository.root, path), source)
-  }
-  if (!source.local) return { inChart: file }
   const { repository, folder } = source.local
-  return valuesIn(repository, join(file.startsWith('/') ? repository.root : folder, file), source)
+  const [chosen, other] = builders.filter((builder) => source.fields[builder])
+  if (other) throw new SyncFailure(`its source has options for both ${chosen} and ${other}`, { field: source.field })
+  const isChart = repository.hasFile(join(folder, 'Chart.yaml'))
+  const builder = chosen ?? (kustomizationOf(repository, folder) ? 'kustomize' : isChart ? 'helm' : 'directory')
+  if (builder === 'helm') return rendered(await chartOf(source, follower), follower)
+  return builder === 'kustomize' ? kustomized(source, follower) : filesOf(source)
+}
+
+/** With `manifest-generate-paths`, Argo CD keeps its old manifests after a change to any other file. */
+function requireWatchedFiles({ application, fields, local: { repository } }: Required<Source>, follower: Follower): void {
+  const paths = annotationOf(application, 'argocd.argoproj.io/manifest-generate-paths').match(/[^;\s]+/g)
+  if (!paths || hasSeveralSources(application)) return
+  const base = textAt(fields, 'path') ?? ''
+  const patterns = paths.map((path) => repository.nameOf(join(repository.root, path.startsWith('/') ? '' : base, path)))
+  const isWatched = picomatch(
+    patterns.flatMap((one) => (one === '.' ? '**' : [one, `${one}/**`])),
+    { dot: true },
+  )
+  const unwatched = [...follower.application.files].map((file) => repository.nameOf(file)).find((name) => !isWatched(name))
+  if (unwatched)
+    follower.application.unsupported.set(`changes to "${unwatched}", which is outside its manifest-generate-paths`, application)
+}
+
+function destinationOf(application: KubeObject, follower: Follower): Destination {
+  const [server, name] = ['server', 'name'].map((field) => textAt(application, 'spec', 'destination', field))
+  if (!server === !name) throw new SyncFailure('its destination needs either a server or a name', { field: ['spec', 'destination'] })
+  const known = clustersOf(follower).find((one) => one['server'] === server || one['name'] === name)
+  if (!known) follower.application.assumed.assume('made-elsewhere', 'Argo CD knows these clusters', server ?? name)
+  return { server: server ?? textAt(known, 'server'), name: name ?? textAt(known, 'name') }
+}
+
+/** Undefined if the project is assumed to exist and to permit the Application. */
+function projectOf(application: KubeObject, follower: Follower): KubeObject | undefined {
+  const name = textAt(application, 'spec', 'project') ?? 'default'
+  const projects = [...follower.list('AppProject'), ...follower.listWritten('AppProject')]
+  const project =
+    follower.find('AppProject', application.metadata.namespace ?? 'argocd', name) ?? projects.find(({ metadata }) => metadata.name === name)
+  if (project) requireSupport(project, follower.application)
+  if (project || name === 'default') return project
+  const meant = ['default', ...projects.map(({ metadata }) => metadata.name)].find((one) => isMisspelling(name, one))
+  if (meant) throw new SyncFailure(`the repository has no AppProject ${name}. Did you mean ${meant}?`, { field: ['spec', 'project'] })
+  if (projects.length > 0)
+    follower.application.unsupported.set(`its AppProject ${name}, which is not among those of the repository`, application)
+  else follower.application.assumed.assume('made-elsewhere', 'These AppProjects are made elsewhere, and permit their Applications', name)
+  return undefined
+}
+
+/** The labels of the namespace can select a Pod Security level. Argo CD never prunes it. */
+function managedNamespace({ object, locate }: Manifest, name: string): Manifest[] {
+  const field = ['spec', 'syncPolicy', 'managedNamespaceMetadata']
+  if (!valueAt(object, ...field)) return []
+  const annotations = { ...fieldsAt(object, ...field, 'annotations'), 'argocd.argoproj.io/sync-options': 'Prune=false' }
+  const metadata = { name, labels: fieldsAt(object, ...field, 'labels'), annotations }
+  const namespace = { ...namespaceObject(name), metadata } as KubeObject
+  return [{ object: namespace, locate: () => locate(field) }]
+}
+
+/** Argo CD completes the `generateName` of a hook, and kubectl that of an object which it creates. */
+function requireNames(manifests: readonly Manifest[], application: KubeObject): void {
+  const unnamed = manifests.find(
+    ({ object }) => !object.metadata.name && !isHook(object) && argoPolicy(application, object).verb !== 'replace',
+  )
+  if (unnamed)
+    throw new SyncFailure(`a ${unnamed.object.kind} has a generateName, and is no hook`, unnamed.locate(['metadata', 'generateName']))
 }

@@ -18,7 +18,7 @@ import type { Locations } from './locations.js'
 import { absentNamespaces } from './namespaces.js'
 import { pairRevisions } from './pairs.js'
 import type { Tools } from './tools.js'
-import { failedVerdict, unsupportedVerdict } from './unchecked.js'
+import { failedVerdict, movedSourceVerdict, unsupportedVerdict } from './unchecked.js'
 import { Units } from './unit.js'
 import { changeOf, type Recorder } from './unit-change.js'
 
@@ -95,6 +95,8 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
     const location = locations.of(one)
     const head = { name, ...(location && { location }) }
     if (one.isExcluded || (selected && !selected.some((given) => isNamed(one, given)))) return [{ ...head, status: 'excluded' }]
+    const moved = old && movedSourceVerdict(one, old)
+    if (moved) return [{ ...head, ...moved }]
     if (await isUnchanged(one, old)) return [{ ...head, status: 'unchanged' }]
     const notBuilt = async (reason: string, failure: unknown): Promise<CheckedApplication[]> => {
       const unsupported = unsupportedVerdict(one)

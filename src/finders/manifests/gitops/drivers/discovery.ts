@@ -16,8 +16,9 @@ import { inNamespace } from '../dependencies.js'
 import { cannotFollow, listAt, SyncFailure, textAt } from '../fields.js'
 import { withGuessedVariables } from '../variables.js'
 import { type Application, type Content, type Follower, newApplication, requireSupport } from './application.js'
-import { followApplication, sourcesOf } from './argo.js'
+import { followApplication } from './argo.js'
 import { followApplicationSet } from './argo-set.js'
+import { sourcesOf } from './argo-source.js'
 import { fetchRepository } from './downloads.js'
 import { pathsOf } from './entries.js'
 import { followInstance, followKustomization } from './flux-kustomization.js'
@@ -48,7 +49,7 @@ const followers: Readonly<Record<string, (declaration: Manifest, follower: Follo
   [releaseKind]: ({ object }, follower) => followRelease(object, follower),
   'kustomize.toolkit.fluxcd.io/Kustomization': ({ object }, follower) => followKustomization(object, follower),
   'fluxcd.controlplane.io/FluxInstance': ({ object }, follower) => followInstance(object, follower),
-  'argoproj.io/Application': ({ object }, follower) => followApplication(object, follower),
+  'argoproj.io/Application': followApplication,
   'argoproj.io/ApplicationSet': followApplicationSet,
 }
 
@@ -191,6 +192,8 @@ export class Discovery {
     const neighbours = this.neighboursOf(application)
     const only = (objects: readonly KubeObject[]): KubeObject | undefined =>
       new Set(objects.map(({ metadata: _, ...content }) => digestOf(content))).size === 1 ? objects[0] : undefined
+    const list = (kind: string): KubeObject[] =>
+      neighbours.flatMap((one) => this.manifestsOf(one).flatMap(({ object }) => (object.kind === kind ? object : [])))
     return {
       application,
       tools: this.#settings.tools,
@@ -199,7 +202,10 @@ export class Discovery {
         if (found) this.#settings.tools.secrets.learn(found)
         return found
       },
-      list: (kind) => neighbours.flatMap((one) => this.manifestsOf(one).flatMap(({ object }) => (object.kind === kind ? object : []))),
+      list,
+      listWritten: (kind) => this.written.list(kind),
+      mentions: (...texts) =>
+        this.written.mentions(texts) || list('ConfigMap').some(({ data }) => texts.every((text) => JSON.stringify(data)?.includes(text))),
       repositoryAt: async (url, revision, path) => {
         const own = new Repository(this.#settings.root, application.files)
         if (url !== undefined && !this.#isOwn(url, path, own)) return fetchRepository(url, revision, this.#settings.tools)

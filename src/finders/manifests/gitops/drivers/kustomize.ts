@@ -28,6 +28,8 @@ export interface Build {
   readonly assumed: Assumptions
   /** Set if the builder cannot run Helm. It is the reason that follows "has helmCharts, ". */
   readonly refusesCharts?: string
+  /** Called with an option of `kustomize build` that the kustomization needs. It may throw. */
+  readonly needsOption?: (option: string) => void
 }
 
 export const kustomizationOf = (repository: Repository, folder: string): string | undefined =>
@@ -91,6 +93,7 @@ class KustomizeCopy {
     const { refusesCharts } = this.#build
     if (file && refusesCharts && listAt(written, 'helmCharts').length > 0)
       throw new SyncFailure(`"${repository.nameOf(file)}" has helmCharts, ${refusesCharts}`, repository.placeOf('helmCharts', file))
+    if (listAt(written, 'helmCharts').length > 0) this.#build.needsOption?.('--enable-helm')
     const fields: Fields = {}
     for (const [name, value] of Object.entries(given)) fields[name] = await this.#copyField(folder, name.toLowerCase(), value)
     const charts = await inflate(repository, folder, written ?? {}, this.#tools)
@@ -173,6 +176,7 @@ class KustomizeCopy {
   #copyFile(folder: string, entry: string): string {
     const { repository } = this.#build
     const path = resolve(folder, entry)
+    if (!isWithin(folder, path)) this.#build.needsOption?.('LoadRestrictionsNone')
     const inside = isWithin(folder, path)
       ? posix.relative(`/${repository.nameOf(folder)}`, `/${repository.nameOf(path)}`)
       : posix.join('troupe-outside', repository.nameOf(dirname(path)), basename(path))

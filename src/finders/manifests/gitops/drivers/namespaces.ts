@@ -52,7 +52,7 @@ export function absentNamespaces(application: Application, now: NamespaceSource,
     Boolean(old?.used.includes(name) || base?.unit?.objects.some(({ metadata }) => metadata.namespace === name))
   // Another application's Namespace may be in files that were not built.
   const isElsewhere = (name: string): boolean =>
-    discovery.written.hasOutside(application.folders, 'Namespace', name) ||
+    discovery.written.list('Namespace', name, application.folders).some(({ metadata }) => metadata.name === name) ||
     neighbours.some(({ content, declaration }) => !content && declaration?.object.metadata.namespace === name)
   const clauseOf = (name: string): string | undefined => {
     if (known.includes(name) || isElsewhere(name) || (wasUsed(name) && !old?.declared.includes(name))) return undefined

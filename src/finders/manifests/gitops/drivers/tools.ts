@@ -57,7 +57,8 @@ export class Tools {
 export function asSyncFailure(error: unknown, { chart }: HelmRelease): unknown {
   const output = textAt(error, 'details', 'output')
   if (output === undefined) return error
-  const [, template, line] = [...output.matchAll(/([^\s("]+\/templates\/[^\s:)"]+)(?::(\d+))?/g)].at(-1) ?? []
+  const mentions = [...output.matchAll(/([^\s("]+\/templates\/[^\s:)"]+)(?::(\d+))?/g)]
+  const [, template, line] = mentions.findLast(([, , line]) => line) ?? mentions[0] ?? []
   const file = template && templateFile(chart, template)
   return new SyncFailure(messageOf(error), file && isAbsolute(file) ? { file, line: Number(line ?? 1) } : undefined, true)
 }

@@ -24,6 +24,17 @@ export function unsupportedVerdict({ unsupported, content }: Application, unit?:
   return names.length > 0 ? { status: 'inconclusive', reason: `the check does not model ${some(names)}` } : undefined
 }
 
+const assumedSources = ({ assumed }: Application): string[] =>
+  assumed.all.flatMap(({ filter, subject }) => (filter === 'own-source' ? (subject ?? []) : []))
+
+/** The checked files cannot stand for both the old and the new source, as when a change names another tag. */
+export function movedSourceVerdict(now: Application, before: Application): Verdict | undefined {
+  const moved = assumedSources(now).find((source) => !assumedSources(before).includes(source))
+  return moved === undefined
+    ? undefined
+    : { status: 'inconclusive', reason: `its source is now ${moved}, and the check has only your files` }
+}
+
 export interface Failed {
   /** The application's name in the result. */
   readonly name: string

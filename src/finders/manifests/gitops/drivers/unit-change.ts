@@ -4,17 +4,17 @@
 
 import { some } from '../../../../faults/verdicts/report/parts.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
-import { isHook } from '../../../../kubernetes/api/meta/release-hooks.js'
 import { type CheckInput, decrypted } from '../../check.js'
 import type { loadRecorder } from '../../helm/drivers/load.js'
 import type { Sync } from '../../input/sync-policy.js'
 import { unknownFields } from '../../input/unknown-values.js'
-import { annotationOf, identityOf, isManifestOf, isWorkload } from '../../objects.js'
+import { identityOf, isManifestOf, isWorkload } from '../../objects.js'
 import { needsOf } from '../../references.js'
 import type { Manifest, ManifestFinding } from '../../types.js'
+import { ignoredFields, isReplicas, syncOptionsOf } from '../argo-sync.js'
 import type { Change } from '../change.js'
 import { permitsRequests } from '../dependencies.js'
-import { fieldsAt, listAt, textAt, textsAt } from '../fields.js'
+import { fieldsAt, textAt } from '../fields.js'
 import { type Application, guessesOf } from './application.js'
 import type { Unit } from './unit.js'
 
@@ -92,7 +92,8 @@ function noLongerNeeded(from: Unit, to: Unit): Manifest[] {
 
 function manifestsOf(application: Application, { applied, dependencies }: Unit): Manifest[] {
   const existing = dependencies.map(({ helm: _, ...one }) => ({ ...one, object: withoutOrder(one.object), exists: true }))
-  return [...existing, ...(application.content?.isSynced ? asSynced(applied, application.declaration?.object) : applied)]
+  const { content, declaration } = application
+  return [...existing, ...(content?.isSynced && declaration ? asSynced(applied, declaration.object) : applied)]
 }
 
 /** Removes the hook and sync wave annotations from another application's object, because they do not order this application. */
@@ -105,29 +106,17 @@ function withoutOrder(object: KubeObject): KubeObject {
     : object
 }
 
-const waveAnnotation = 'argocd.argoproj.io/sync-wave'
-
-/**
- * Gives each hook without a sync wave its Helm weight, or 0, as the wave, so that the check uses Argo CD's order. It also removes the
- * `replicas` of an autoscaled workload if Argo CD is told to leave that field alone.
- */
-function asSynced(manifests: readonly Manifest[], application: KubeObject | undefined): Manifest[] {
-  const ignoring = listAt(application, 'spec', 'ignoreDifferences').filter(
-    (rule) => textsAt(rule, 'jsonPointers').includes('/spec/replicas') || textsAt(rule, 'jqPathExpressions').includes('.spec.replicas'),
-  )
-  const respects = textsAt(application, 'spec', 'syncPolicy', 'syncOptions').includes('RespectIgnoreDifferences=true')
-  const hasHooks = manifests.some(({ object }) => isHook(object))
+/** Removes the `replicas` of an autoscaled workload if Argo CD is told to leave that field alone, and the hook that it takes for none. */
+function asSynced(manifests: readonly Manifest[], application: KubeObject): Manifest[] {
+  const respects = syncOptionsOf(application).includes('RespectIgnoreDifferences=true')
   const autoscaled = manifests.flatMap(({ object }) => textAt(object, 'spec', 'scaleTargetRef', 'name') ?? [])
   return manifests.map((manifest) => {
     let { object } = manifest
-    const { kind, metadata } = object
-    const isIgnored = ignoring.some((rule) => textAt(rule, 'kind') === kind && (textAt(rule, 'name') ?? metadata.name) === metadata.name)
-    if (respects && isIgnored && isWorkload(object) && autoscaled.includes(metadata.name))
+    const { metadata } = object
+    if (respects && isWorkload(object) && autoscaled.includes(metadata.name) && ignoredFields(application, object).some(isReplicas))
       object = { ...object, spec: { ...fieldsAt(object, 'spec'), replicas: undefined } }
-    if (hasHooks && isHook(object) && !annotationOf(object, waveAnnotation)) {
-      const annotations = { ...metadata.annotations, [waveAnnotation]: annotationOf(object, 'helm.sh/hook-weight') || '0' }
-      object = { ...object, metadata: { ...metadata, annotations } }
-    }
+    const { 'helm.sh/hook': hook, ...annotations } = metadata.annotations ?? {}
+    if (hook === 'crd-install') object = { ...object, metadata: { ...metadata, annotations } }
     return object === manifest.object ? manifest : { ...manifest, object }
   })
 }
@@ -152,6 +141,8 @@ function doubtOf(finding: ManifestFinding, application: Application, unit: Unit)
   const { rule, field, message } = finding
   if (rule !== 'refused' && rule !== 'upgrade-refused' && rule !== 'helm-failed') return undefined
   const written = objectOf(finding, unit)
+  if (rule === 'upgrade-refused' && written && application.content?.policyOf?.(written).mayIgnoreChanges)
+    return `Argo CD may be told to leave out a change that would be refused: ${message}`
   const path = field && `.${field.replace(/\[(\d+)\]/g, '.$1')}`
   const causes = guessesOf(application).filter(([value]) => {
     const fields = unknownFields(written, (text) => text.includes(value))

@@ -71,7 +71,7 @@ export class Units {
 
   /** A digest of the application's own content. It covers a Flux or Argo CD object only if there is a CRD to validate that object. */
   ownDigest(application: Application): string {
-    const { charts = [], manifests, policyOf: _, ...settings } = application.content as Content
+    const { charts = [], manifests, policyOf: _policyOf, verify: _verify, ...settings } = application.content as Content
     const all = [...manifests, ...this.#others(application)]
     const defined = new Set(all.flatMap(({ object }) => (isDefinition(object) ? shared.definedKind(object) : [])))
     const own = manifests.filter(({ object }) => !shared.isDeclaration(object) || defined.has(groupKindOf(object)))
@@ -103,7 +103,7 @@ export class Units {
   }
 
   async #prepare(application: Application): Promise<Unit> {
-    const { manifests, charts = [], namespace } = application.content as Content
+    const { manifests, charts = [], namespace, verify } = application.content as Content
     const others = this.#others(application)
     let definitions = others.filter(({ object }) => shared.concernsDefinitions(object))
     const rendered: { chart: Chart; release: HelmRelease; manifests: Manifest[] }[] = []
@@ -120,7 +120,9 @@ export class Units {
       }
       rendered.push({ chart, release, manifests: output ?? [] })
     }
-    const objects = [...manifests, ...rendered.flatMap((one) => one.manifests)].map((one) => shared.inNamespace(one, namespace).object)
+    const all = [...manifests, ...rendered.flatMap((one) => one.manifests)].map((one) => shared.inNamespace(one, namespace))
+    verify?.(all)
+    const objects = all.map(({ object }) => object)
     definitions = [...definitions, ...(await this.#definitionsOf(this.#providersOf(application, objects, definitions)))]
     const installed = rendered.find(({ chart }) => !chart.read)?.release
     const usesApi = (api: string): boolean => objects.some(({ apiVersion, kind }) => api === apiVersion || api === `${apiVersion}/${kind}`)

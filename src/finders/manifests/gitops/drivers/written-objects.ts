@@ -42,15 +42,22 @@ export class WrittenObjects {
     return this.#files
   }
 
-  hasOutside(folders: readonly string[], kind: string, name: string): boolean {
-    return this.find(kind, '', name, folders).length > 0
+  /** Whether one file has all the texts, outside its comments. */
+  mentions(texts: readonly string[]): boolean {
+    const hasAll = (text: string): boolean => texts.every((one) => text.includes(one))
+    return this.#allFiles().some(({ text }) => hasAll(text) && hasAll(text.replace(/(^|\s)#.*/g, '')))
   }
 
   /** Returns the matching objects. An object without a namespace matches too, because a kustomization may give it one. */
-  find(kind: string, namespace: string, name: string, without: readonly string[] = []): KubeObject[] {
+  find(kind: string, namespace: string, name: string): KubeObject[] {
+    return this.list(kind, name).filter(({ metadata }) => metadata.name === name && (metadata.namespace ?? namespace) === namespace)
+  }
+
+  /** The objects of one kind, in the files that have `word` and are outside the folders `without`. */
+  list(kind: string, word = '', without: readonly string[] = []): KubeObject[] {
     const kindLine = new RegExp(`^kind: *["']?${kind.replace(/\W/g, '')}\\b`, 'm')
     return this.#allFiles()
-      .filter(({ path, text }) => text.includes(name) && kindLine.test(text) && !without.some((folder) => isWithin(folder, path)))
+      .filter(({ path, text }) => text.includes(word) && kindLine.test(text) && !without.some((folder) => isWithin(folder, path)))
       .flatMap(({ text }) => {
         if (!this.#parsed.has(text))
           this.#parsed.set(
@@ -59,6 +66,6 @@ export class WrittenObjects {
           )
         return this.#parsed.get(text) ?? []
       })
-      .filter((one) => one.kind === kind && one.metadata.name === name && (one.metadata.namespace ?? namespace) === namespace)
+      .filter((one) => one.kind === kind)
   }
 }

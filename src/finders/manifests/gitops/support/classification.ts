@@ -20,7 +20,7 @@ function expanded(name: string): string[] {
 }
 
 /** A value that Go cannot tell from an absent one. */
-const isEmpty = (value: unknown): boolean => (typeof value === 'object' ? Object.keys(value ?? {}).length === 0 : !value)
+export const isEmpty = (value: unknown): boolean => (typeof value === 'object' ? Object.keys(value ?? {}).length === 0 : !value)
 
 export class Classification {
   readonly entries: ReadonlyMap<string, Support>
