@@ -22,7 +22,7 @@ export interface LiveRun {
   readonly onProgress: (line: string) => void
 }
 
-const casesAtOnce = 10
+const casesAtOnce = 16
 const casesPerCluster = 50
 
 /** Maps each case to its verdict, or to the error that prevented one. */

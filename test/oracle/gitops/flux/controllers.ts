@@ -73,9 +73,11 @@ async function reconcileAll(testbed: Testbed, id: string) {
   const objects = []
   for (const [apiVersion, plural] of collections) {
     const { items } = await testbed.request('GET', `/apis/${apiVersion}/${plural}`)
-    const paths = items.map(({ metadata }) => `/apis/${apiVersion}/namespaces/${metadata.namespace}/${plural}/${metadata.name}`)
-    const reconciled = await Promise.all(paths.filter((path) => path.includes(id)).map((path) => reconcile(testbed, path)))
-    objects.push(...reconciled.filter(Boolean))
+    const own = items.filter(({ metadata }) => `${metadata.namespace}/${metadata.name}`.includes(id))
+    const pathOf = ({ metadata }) => `/apis/${apiVersion}/namespaces/${metadata.namespace}/${plural}/${metadata.name}`
+    // An object is not ready while it is being reconciled, so those that depend on it come later.
+    for (const wave of [own.filter(({ spec }) => !spec.dependsOn), own.filter(({ spec }) => spec.dependsOn)])
+      objects.push(...(await Promise.all(wave.map((one) => reconcile(testbed, pathOf(one))))).filter(Boolean))
   }
   return objects
 }

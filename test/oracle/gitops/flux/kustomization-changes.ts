@@ -6,8 +6,9 @@ const setSpec = ({ apps }: Draft, fields: object) => Object.assign(apps.spec, fi
 const patch = (kind: string, ...operations: object[]) => ({ target: { kind }, patch: JSON.stringify(operations) })
 const checkOf = ({ namespace }: Draft, name: string) => ({ apiVersion: 'apps/v1', kind: 'Deployment', name, namespace })
 
+/** With `stringData`, Flux would apply the ciphertext and succeed. The check reports that too. */
 function addEncryptedSecret(d: Draft) {
-  const fields = { stringData: { token: 'ENC[AES256_GCM,data:AAAA,iv:AAAA,tag:AAAA,type:str]' }, sops: { version: '3.9.0' } }
+  const fields = { data: { token: 'ENC[AES256_GCM,data:AAAA,iv:AAAA,tag:AAAA,type:str]' }, sops: { version: '3.9.0' } }
   return d.add(object('v1', 'Secret', 'token', d.namespace, fields))
 }
 
@@ -184,7 +185,7 @@ const specChanges: Record<string, Change> = {
     prepare: (d) => setSpec(d, { wait: false, healthChecks: [checkOf(d, 'web')] }),
     change: (d) => Object.assign(d.web.metadata, { name: 'front' }),
   },
-  'ignore-rule': { change: (d) => setSpec(d, { ignore: [{ paths: ['/spec/replicas'], target: { kind: 'Deployment' } }] }) },
+  'ignore-rule': { change: (d) => setSpec(d, { ignore: [{ paths: ['/spec/replicas'], target: { kind: 'Deployment' } }] }), isUnsupported: true },
   suspend: { change: (d) => setSpec(d, { suspend: true }), isUnsupported: true },
   'service-account': { change: (d) => setSpec(d, { serviceAccountName: 'deployer' }), isUnsupported: true },
   'ready-expression': {

@@ -48,7 +48,6 @@ const chartChanges: Changes = {
       setChartSpec(d, { reconcileStrategy: d.random.pick([undefined, 'Revision']) })
     },
     change: (d) => Object.assign(d, { keepsVersion: true }) && addTemplate(d, extra()),
-    isUnsupported: true,
   },
   'chart-version-missing': { prepare: (d) => d.useRepository(), change: (d) => setChartSpec(d, { version: '7.0.0' }) },
   'chart-version-range': {
@@ -192,6 +191,14 @@ const valueChanges: Changes = {
   'values-path': {
     prepare: (d) => setSpec(d, { values: { a: 'inline' } }),
     change: (d) => addValues(d, 'first', 'path', { targetPath: 'a' }),
+  },
+  'values-path-nested': {
+    prepare(d) {
+      addTemplate(d, 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: nested-{{ .Values.c.d }}\n')
+      setSpec(d, { values: { c: { d: 'inline' } } })
+      if (d.random.chance(0.5)) addValues(d, 'first', 'c: {e: first}\n')
+    },
+    change: (d) => addValues(d, 'second', 'path', { targetPath: 'c.d' }),
   },
   'values-path-overridden': {
     prepare: (d) => addValues(d, 'first', 'path', { targetPath: 'a' }),

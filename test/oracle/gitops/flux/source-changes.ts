@@ -35,6 +35,5 @@ export const sourceChanges: Record<string, Change> = {
   'source-invalid': { change: (d) => setSource(d, d.random.pick([{ interval: undefined }, { url: 'git@example.com:team/fleet.git' }])) },
   'source-sparse': {
     change: (d) => setSource(d, { sparseCheckout: d.random.pick([['clusters'], ['clusters', 'apps', 'infra']]) }),
-    isUnsupported: true,
   },
 }
