@@ -185,7 +185,10 @@ const specChanges: Record<string, Change> = {
     prepare: (d) => setSpec(d, { wait: false, healthChecks: [checkOf(d, 'web')] }),
     change: (d) => Object.assign(d.web.metadata, { name: 'front' }),
   },
-  'ignore-rule': { change: (d) => setSpec(d, { ignore: [{ paths: ['/spec/replicas'], target: { kind: 'Deployment' } }] }), isUnsupported: true },
+  'ignore-rule': {
+    change: (d) => setSpec(d, { ignore: [{ paths: ['/spec/replicas'], target: { kind: 'Deployment' } }] }),
+    isUnsupported: true,
+  },
   suspend: { change: (d) => setSpec(d, { suspend: true }), isUnsupported: true },
   'service-account': { change: (d) => setSpec(d, { serviceAccountName: 'deployer' }), isUnsupported: true },
   'ready-expression': {
