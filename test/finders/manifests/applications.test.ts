@@ -80,7 +80,7 @@ t.test('a HelmRelease applies its layers of values, its release name and its pos
               from('first', { valuesKey: 'one', targetPath: 'd' }),
               from('absent', { optional: true }),
             ],
-            values: { c: 'inline', d: 'inline' },
+            values: { c: 'inline' },
           },
         ),
         helmRelease('files', { chart: './charts/echo', valuesFiles: ['charts/only-b.yaml'] }, { targetNamespace: 'far' }),
@@ -302,7 +302,7 @@ t.test('a chart is downloaded once, and an offline check uses only the cache', o
   }
   t.match(await echoes(true), [/offline/, /offline/, /offline/, /offline/])
   t.strictSame(requests, [])
-  t.match(await echoes(false), [/^default/, /^wrapped/, /cannot be downloaded/, /^remote$/])
+  t.match(await echoes(false), [/^default/, /^wrapped/, /version "2.0.0" not found/, /^remote$/])
   await echoes(false)
   t.equal(requests.filter((path) => path.endsWith('.tgz')).length, 1)
   const before = requests.length

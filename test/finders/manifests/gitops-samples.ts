@@ -21,12 +21,12 @@ const ownSource = { kind: 'GitRepository', name: 'flux-system', namespace: 'flux
 
 export const kustomization = (name, path, more = {}) =>
   object('kustomize.toolkit.fluxcd.io/v1', 'Kustomization', name, 'flux-system', {
-    spec: { path, prune: true, sourceRef: ownSource, ...more },
+    spec: { interval: '5m', path, prune: true, sourceRef: ownSource, ...more },
   })
 
 export const helmRelease = (name, chart, more = {}) =>
   object('helm.toolkit.fluxcd.io/v2', 'HelmRelease', name, 'shop', {
-    spec: { chart: { spec: { sourceRef: ownSource, ...chart } }, ...more },
+    spec: { interval: '5m', chart: { spec: { sourceRef: ownSource, ...chart } }, ...more },
   })
 
 export const application = (name, source, more = {}) =>

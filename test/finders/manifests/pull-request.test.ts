@@ -157,7 +157,7 @@ t.test('--base passes forced and repaired upgrades, but not a refused or unreada
     'forced/a.yaml': named('forced').replaceAll('app: forced', 'app: other'),
     'plugin/a.txt': 'second',
   })
-  const expected = { forced: 'passed', repaired: 'passed', patched: 'failed', plugin: 'left-out', typo: 'left-out', more: 'left-out' }
+  const expected = { forced: 'passed', repaired: 'passed', patched: 'failed', plugin: 'left-out', typo: 'failed', more: 'left-out' }
   t.has(troupe(root, 'check . --base HEAD').statuses, expected)
 })
 

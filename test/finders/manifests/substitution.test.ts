@@ -29,16 +29,16 @@ t.test("a variable's value is guessed only if its source is encrypted or missing
     plain: { kind: 'ConfigMap', apiVersion: 'v1', metadata: {}, data: { count: '2', same: 'first' } },
     secret: { kind: 'Secret', apiVersion: 'v1', metadata: {}, data: { same: btoa('second'), NAS_IP: 'ENC[AES256_GCM,data:x]' } },
   }
-  const spec = { replicas: dollars('@{count}'), text: dollars('<@{same}|@{NAS_IP}|@{other}|@{other:=kept}>') }
+  const spec = { replicas: dollars('@{count}'), text: dollars('<@{same}|@{NAS_IP}|@{other:=kept}>') }
   const specWith = (names, metadata = {}) => {
     const owner = { spec: { postBuild: { substituteFrom: names.map((name) => ({ name })) } } }
     const variables = variablesOf(owner, (_, name) => sources[name])
-    return substitute({ object: { apiVersion: 'v1', kind: 'Thing', metadata: { name: 'a', ...metadata }, spec } }, variables, new Map())
-      .object.spec
+    const object = { apiVersion: 'v1', kind: 'Thing', metadata: { name: 'a', ...metadata }, spec }
+    return substitute({ object, locate: () => ({ file: 'a.yaml' }) }, variables, new Map()).object.spec
   }
-  t.match(specWith(['plain', 'secret']), { text: /^<second\|198\.19\.\d+\.\d+\|\|kept>$/ })
-  t.equal(specWith(['plain']).replicas, 2)
-  t.match(specWith(['secret', 'plain', 'absent']).text, /^<first\|.*\|unknown-other\|kept>$/)
+  t.match(specWith(['plain', 'secret']), { replicas: 2, text: /^<second\|198\.19\.\d+\.\d+\|kept>$/ })
+  t.throws(() => specWith(['plain']), /NAS_IP is not defined/)
+  t.match(specWith(['secret', 'absent']), { replicas: 'unknown-count', text: /^<second\|.*\|kept>$/ })
   t.strictSame(specWith([]), spec, 'without variables, Flux substitutes nothing')
   t.strictSame(specWith(['plain'], { labels: { 'kustomize.toolkit.fluxcd.io/substitute': 'disabled' } }), spec)
 })

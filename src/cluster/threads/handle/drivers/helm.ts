@@ -11,6 +11,15 @@ import type { Unstructured } from '../kinds.js'
 
 const outputMiBMax = 64
 
+export type HelmVerb = 'install' | 'upgrade' | 'rollback' | 'uninstall'
+
+export interface HelmCommand {
+  /** As Helm 4 spells them. */
+  readonly flags: readonly string[]
+  /** Whether the deployer always passes --wait, or never. For a release without `commands`, a check rehearses both. */
+  readonly wait: boolean
+}
+
 export interface HelmRelease {
   readonly chart: string
   readonly name: string
@@ -27,8 +36,12 @@ export interface HelmRelease {
   readonly apiVersions?: readonly string[] | undefined
   /** Leaves out the chart's crds/ folder. */
   readonly skipCrds?: boolean | undefined
-  /** Whether the deployer always passes --wait, as Flux does, or never. By default, a check rehearses both. */
-  readonly wait?: boolean | undefined
+  /** Renders values that the chart's values.schema.json refuses. */
+  readonly skipSchemaValidation?: boolean | undefined
+  /** How a deployer such as Flux runs each command. */
+  readonly commands?: Readonly<Record<HelmVerb, HelmCommand>> | undefined
+  /** Whether the deployer creates the missing CRDs of crds/ before an upgrade, or also replaces the others. Helm does neither. */
+  readonly upgradesCrds?: 'Create' | 'CreateReplace' | undefined
   readonly isUpgrade?: boolean
   /** The chart can test for the APIs that the CRDs among these objects add. */
   readonly installed: readonly Unstructured[]
@@ -71,6 +84,7 @@ export async function helmTemplate(release: HelmRelease): Promise<string> {
     ...['template', ...(release.skipCrds ? [] : ['--include-crds']), '--skip-tests', `--kube-version=${release.kubeVersion}`],
     ...[await builtInApis(release), ...apis, ...furtherApis(release)].map((api) => `--api-versions=${api}`),
     ...(release.isUpgrade ? ['--is-upgrade'] : []),
+    ...(release.skipSchemaValidation ? ['--skip-schema-validation'] : []),
   ]
   const { stdout, error } = await runHelm(release, args, chartArguments(release))
   if (error !== undefined) throw cannotRender(release, error, 'InvalidManifest', { output: error })

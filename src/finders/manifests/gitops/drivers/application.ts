@@ -5,6 +5,7 @@ import type { HelmRelease } from '../../../../cluster/threads/handle/drivers/hel
 import { describeObject } from '../../../../faults/verdicts/invariants/cluster-state.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import { Assumptions } from '../../input/assumptions.js'
+import type { Skipped } from '../../input/remarks.js'
 import type { PolicyOf } from '../../input/sync-policy.js'
 import type { FieldPath, Manifest } from '../../types.js'
 import { cannotFollow, placedAt, type SyncFailure } from '../fields.js'
@@ -50,6 +51,12 @@ export interface Content {
   readonly verify?: (manifests: readonly Manifest[]) => void
   /** Plain data that changes whenever `policyOf` does, or anything else that decides the outcome and is not in the objects. */
   readonly settings?: unknown
+  /** A change to one of these makes Flux replace the release instead of upgrading it. */
+  readonly identity?: Readonly<Record<string, string | undefined>>
+  /** If this is set and stays the same, Flux does not deploy a change to the chart. */
+  readonly trigger?: string | undefined
+  /** What is in the files, and is not applied. */
+  readonly skipped?: readonly Skipped[]
 }
 
 export interface Application {
@@ -73,7 +80,7 @@ export interface Application {
   /** The Secrets and ConfigMaps that hold values for the chart, but that are encrypted or missing from the repository. */
   readonly unknownValues: string[]
   readonly assumed: Assumptions
-  /** What the application deploys. Absent if the application is excluded, or has a `problem`. */
+  /** What the application deploys. Absent if the application is excluded, or its `problem` prevents the build. */
   content?: Content
   /** Why the application could not be built. */
   problem?: string
@@ -119,6 +126,13 @@ export function folderIn(repository: Repository, path: string, { application }: 
     () => ({ field }),
     () => repository.require(folder),
   )
+}
+
+/** Records a failure without ending the build, so that the applications below this one are still found. The first failure counts. */
+export function addFailure(application: Application, failure: SyncFailure): void {
+  if (application.failure) return
+  application.failure = failure
+  application.problem = failure.message
 }
 
 /** Records the unsupported and unknown fields of an object that decides what the application deploys, such as its source. */

@@ -1,6 +1,5 @@
 /** Copies a chart into the workspace, together with the dependencies that `helm dependency build` would add. */
 import { join, posix, resolve } from 'node:path'
-import { parseYamlDocuments } from '../../../../kubernetes/api/codec/yaml.js'
 import { cannotFollow, listAt, textAt } from '../fields.js'
 import { pullChart, type RemoteChart } from './downloads.js'
 import type { Repository } from './repository.js'
@@ -10,6 +9,9 @@ import { digestOf, Staging } from './workspace.js'
 export interface ChartSource {
   /** Changes whenever the chart does. It is known without a download. */
   readonly digest: string
+  /** From the Chart.yaml of a chart that needs no download. */
+  readonly name?: string
+  readonly version?: string | undefined
   /** Writes the copy and returns its folder. If `hasDefaults` is false, values.yaml is left out. Throws 'InvalidManifest'. */
   load(hasDefaults?: boolean): Promise<string>
 }
@@ -29,9 +31,12 @@ export function chartIn(repository: Repository, folder: string, tools: Tools): C
   const staging = new Staging()
   const missing = new Map<string, RemoteChart>()
   // Name the copy's folder after the chart, because Helm's messages show that folder.
-  const name = /^name: *["']?(\w[\w.-]*)/m.exec(repository.readText(join(folder, 'Chart.yaml')))?.[1] ?? 'chart'
+  const metadata = repository.readText(join(folder, 'Chart.yaml'))
+  const name = /^name: *["']?(\w[\w.-]*)/m.exec(metadata)?.[1] ?? 'chart'
   addChart({ repository, staging, missing }, folder, name, 0)
   return {
+    name,
+    version: textAt(repository.readDocuments(join(folder, 'Chart.yaml'))[0], 'version'),
     digest: digestOf([staging.digest(), [...missing]]),
     async load(hasDefaults = true) {
       const whole = new Staging()
@@ -69,7 +74,7 @@ function addChart(copy: Copy, folder: string, to: string, depth: number): void {
   const dependenciesIn = (...names: string[]): unknown[] =>
     names
       .map((name) => join(folder, name))
-      .flatMap((file) => (repository.hasFile(file) ? listAt(parseYamlDocuments(repository.readText(file))[0]?.value, 'dependencies') : []))
+      .flatMap((file) => (repository.hasFile(file) ? listAt(repository.readDocuments(file)[0], 'dependencies') : []))
   const locks = dependenciesIn('Chart.lock', 'requirements.lock')
   const vendored = [...staging.files.keys()].flatMap((path) =>
     path.startsWith(`${to}/charts/`) ? path.slice(to.length).split('/').slice(2, 3) : [],

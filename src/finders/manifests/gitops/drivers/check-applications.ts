@@ -14,6 +14,7 @@ import { isDeclaration } from '../dependencies.js'
 import { SyncFailure } from '../fields.js'
 import type { Application } from './application.js'
 import { applicationName, type Discovery, plainRoot } from './discovery.js'
+import { findBrokenReferences } from './flux-references.js'
 import type { Locations } from './locations.js'
 import { absentNamespaces } from './namespaces.js'
 import { pairRevisions } from './pairs.js'
@@ -53,6 +54,8 @@ function namesOf(applications: readonly Application[]): Map<Application, string>
 
 export async function checkApplications(settings: ApplicationsCheck): Promise<CheckedApplication[]> {
   const { current, previous, tools, locations, selected, onProgress } = settings
+  if (previous) findBrokenReferences(previous)
+  findBrokenReferences(current, previous)
   const toCheck = (all: Discovery): Application[] => listed(all).filter(({ name }) => !settings.skipsPlain || name !== plainRoot)
   const now = toCheck(current)
   const before = previous ? toCheck(previous) : []
@@ -77,7 +80,7 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
     // If an ApplicationSet's generators failed, it is unknown which files it uses, so it cannot be shown to be unchanged.
     if (!one.content && one.declaration?.object.kind === 'ApplicationSet') return false
     if (!one.content || !old.content) return units.problemDigest(one) === oldUnits.problemDigest(old)
-    if (units.ownDigest(one) !== oldUnits.ownDigest(old)) return false
+    if (one.problem !== old.problem || units.ownDigest(one) !== oldUnits.ownDigest(old)) return false
     if (units.surroundingsDigest(one) === oldUnits.surroundingsDigest(old)) return true
     const digests = await Promise.allSettled([units.dependenciesDigest(one), oldUnits.dependenciesDigest(old)])
     const [a, b] = digests.map((digest) => (digest.status === 'fulfilled' ? digest.value : undefined))
@@ -87,7 +90,7 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
   const reasonOf = (error: unknown): string => tools.workspace.withoutPaths(messageOf(error))
 
   async function problemInBase(old: Application | undefined): Promise<string | undefined> {
-    return old?.content ? oldUnits?.of(old).then(() => undefined, reasonOf) : old?.problem
+    return old?.problem ?? (old?.content && oldUnits?.of(old).then(() => undefined, reasonOf))
   }
 
   async function checkOne(one: Application, old: Application | undefined): Promise<CheckedApplication[]> {
@@ -130,6 +133,13 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
       // A chart that uses `lookup` may render nothing, and still install objects.
       const isEmpty = one.declaration && !one.content.mayBeEmpty && unit.objects.length === 0 && !(unit.release && result.objects?.length)
       const status = isEmpty && result.outcome !== 'failed' ? emptyStatus : statusOf(result)
+      const { trigger } = one.content
+      const isNotDeployed = status.status === 'passed' && trigger !== undefined && trigger === old?.content?.trigger
+      const isNewChart = one.content.charts?.[0]?.digest !== old?.content?.charts?.[0]?.digest
+      if (isNotDeployed && isNewChart) {
+        const notChecked = [staleChart, ...result.notChecked]
+        return [{ ...head, status: 'unchanged', result: located({ ...result, notChecked }, name, one, settings) }]
+      }
       return [
         { ...head, ...status, ...(result.objects && { objects: result.objects }), result: located(result, name, one, settings) },
         ...unfollowed.map((object): CheckedApplication => {
@@ -169,6 +179,7 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
   return [...checked.flat().map(explained), ...removed.map(({ name }): CheckedApplication => ({ name, status: 'removed' }))]
 }
 
+const staleChart = 'Flux does not deploy the change to the chart: raise the version in its Chart.yaml, or set reconcileStrategy to Revision'
 const emptyStatus = { status: 'inconclusive', reason: 'it builds to no objects' } as const
 
 export const statusOf = ({ outcome, notChecked }: ManifestResult): Pick<CheckedApplication, 'status' | 'reason'> =>

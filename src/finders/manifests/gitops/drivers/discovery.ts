@@ -172,7 +172,7 @@ export class Discovery {
       return this.withoutExcluded(application, await follow(resolved, this.#followerOf(application)))
     })
     const { content, ...problem } = attempt
-    Object.assign(application, problem)
+    if (!application.failure) Object.assign(application, problem)
     return content
   }
 

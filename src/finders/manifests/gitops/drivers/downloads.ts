@@ -6,11 +6,12 @@ import { messageOf } from '../../../../base/errors.js'
 import { cacheDirectory } from '../../../../base/machine/cache-directory.js'
 import { renameWhenFree } from '../../../../base/machine/file-in-use.js'
 import { runHelm } from '../../../../cluster/threads/handle/drivers/helm.js'
-import { cannotFollow } from '../fields.js'
-import { fetchRevision } from './git.js'
+import { compareSemver, parseSemver } from '../../../../kubernetes/api/validation/semver.js'
+import { cannotFollow, SyncFailure } from '../fields.js'
+import { fetchRevision, tagsOf } from './git.js'
 import { Repository } from './repository.js'
 import type { Tools } from './tools.js'
-import { digestOf } from './workspace.js'
+import { digestOf, Staging } from './workspace.js'
 
 export interface RemoteChart {
   /** An HTTP or `oci://` URL. Without a `name`, it is the OCI reference of the chart itself. */
@@ -45,7 +46,10 @@ export function pullChart(chart: RemoteChart, tools: Tools): Promise<Repository>
       const flags = [...(isOci ? [] : [`--repo=${repository}`]), ...(version ? [`--version=${version}`] : [])]
       const command = ['pull', '--untar', `--destination=${folder}`, ...flags, ...(isPlainHttp ? ['--plain-http'] : [])]
       const { error } = await runHelm(tools.release(reference, 'pull', 'default'), command, ['--', isOci ? reference : (name ?? '')])
-      if (error !== undefined) throw new Error(error.replace(/^.*^Error: /ms, ''))
+      const problem = error?.replace(/^.*^Error: /ms, '')
+      // Helm has read the repository's index. A registry can answer in the same way if it wants a login.
+      if (problem && /^chart ".* not found in \S+ repository/.test(problem)) throw new SyncFailure(problem)
+      if (problem !== undefined) throw new Error(problem)
       const found = (await readdir(folder)).find((one) => existsSync(join(folder, one, 'Chart.yaml')))
       if (found === undefined) throw new Error('it has no Chart.yaml')
       return join(folder, found)
@@ -61,11 +65,33 @@ export const fetchRepository = (url: string, revision: string | undefined, tools
     async fetch(folder) {
       const tree = join(folder, 'tree')
       await mkdir(tree)
-      await fetchRevision(url, revision ?? 'HEAD', tree, tools.signal)
+      const name = revision && isRange(revision) ? await latestTag(url, revision, tools) : (revision ?? 'HEAD')
+      await fetchRevision(url, name, tree, tools.signal)
       await rm(join(tree, '.git'), { recursive: true })
       return tree
     },
   })
+
+/** Whether a revision is a range of versions, and not the name of a branch or tag. */
+export const isRange = (revision: string): boolean => /^[=<>!~^]|[* ]|^v?\d+(\.\d+)?(\.[xX])+$/.test(revision)
+
+/** Helm tests the range, because it has the same library for that as Flux and Argo CD. */
+async function latestTag(url: string, range: string, tools: Tools): Promise<string> {
+  const versions = (await tagsOf(url, tools.signal)).flatMap((tag) => {
+    const version = parseSemver(tag.replace(/^v/, ''))
+    return typeof version === 'string' ? [] : { tag, version }
+  })
+  const tags = versions.sort((a, b) => compareSemver(b.version, a.version)).map(({ tag }) => tag)
+  const chart = new Staging()
+    .add('Chart.yaml', { content: '{apiVersion: v2, name: tags, version: 1.0.0}' })
+    .add('values.yaml', { content: JSON.stringify({ range, tags }) })
+    .add('templates/tags.yaml', {
+      content: '{{ range .Values.tags }}{{ if semverCompare $.Values.range . }}# tag {{ . }}\n{{ end }}{{ end }}',
+    })
+  const [, tag] = /^# tag (.*)/m.exec(await tools.template(tools.release(tools.workspace.write(chart), 'tags', 'default'))) ?? []
+  if (tag === undefined) throw new SyncFailure(`the repository ${url} has no tag in the range ${range}`)
+  return `refs/tags/${tag}`
+}
 
 /** Returns the cached copy, after downloading it if necessary. Throws 'InvalidManifest'. */
 function download(tools: Tools, { key, description, isPinned, fetch }: Download): Promise<Repository> {
@@ -83,6 +109,7 @@ function download(tools: Tools, { key, description, isPinned, fetch }: Download)
       await renameWhenFree(result, target).catch((error: unknown) => (existsSync(target) ? undefined : Promise.reject(error)))
       return new Repository(target)
     } catch (error) {
+      if (error instanceof SyncFailure) throw error
       throw cannotFollow(`${description} cannot be downloaded: ${messageOf(error)}`)
     } finally {
       await rm(partial, { recursive: true, force: true })

@@ -1,53 +1,54 @@
 /** Finds the chart and the values of a Flux HelmRelease, as helm-controller does. */
 import { createHash } from 'node:crypto'
 import { join, resolve } from 'node:path'
+import { messageOf } from '../../../../base/errors.js'
+import { isRecord } from '../../../../base/records.js'
+import { parseYamlDocuments } from '../../../../kubernetes/api/codec/yaml.js'
 import { toYaml } from '../../../../kubernetes/api/codec/yaml-text.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
-import { readOutput } from '../../helm/drivers/templates.js'
 import { annotationList, valueAt } from '../../objects.js'
-import type { Manifest } from '../../types.js'
-import { cannotFollow, type Fields, fieldsAt, listAt, textAt, textsAt } from '../fields.js'
+import type { FieldPath } from '../../types.js'
+import { cannotFollow, type Fields, fieldsAt, listAt, SyncFailure, textAt, textsAt } from '../fields.js'
+import { mergeValues, type Values } from '../flux-values.js'
 import { dataOf, guess } from '../variables.js'
 import type { Chart, Content, Follower } from './application.js'
 import { type ChartSource, chartIn, remoteChart } from './charts.js'
-import { withOverrides } from './flux-kustomization.js'
-import { referenceOf, sourceFolder } from './flux-source.js'
-import { documentsOf, isHookDocument } from './inflate.js'
-import { buildCopy } from './kustomize.js'
+import { helmOptionsOf, PostRenderer } from './flux-helm.js'
+import { referenceOf, requireValid, sourceFolder } from './flux-source.js'
 import { Repository } from './repository.js'
-import type { Tools } from './tools.js'
-import { digestOf, Staging } from './workspace.js'
+import { digestOf } from './workspace.js'
 
 /** Throws 'InvalidManifest'. */
 export async function followRelease(object: KubeObject, follower: Follower): Promise<Content> {
-  const { tools } = follower
-  const spec = fieldsAt(object, 'spec')
-  const namespace = textAt(spec, 'targetNamespace') ?? object.metadata.namespace ?? 'default'
-  const name = shortened(textAt(spec, 'releaseName') ?? [textAt(spec, 'targetNamespace') ?? [], object.metadata.name].flat().join('-'))
-  const { source, chartName, defaults } = await chartOf(object, follower)
-  const { texts, set } = valuesOf(object, follower)
-  const settings = {
-    set,
-    skipCrds: valueAt(spec, 'install', 'crds') === 'Skip' || valueAt(spec, 'install', 'skipCRDs') === true,
-    wait: valueAt(spec, 'install', 'disableWait') !== true,
-  }
-  const renderers = listAt(spec, 'postRenderers')
-  const skipsHooks = valueAt(spec, 'install', 'disableHooks') === true
+  const { tools, application } = follower
+  const spec = fieldsAt(requireValid(object, application), 'spec')
+  const target = textAt(spec, 'targetNamespace')
+  const namespace = target ?? object.metadata.namespace ?? 'default'
+  const name = shortened(textAt(spec, 'releaseName') ?? [target ?? [], object.metadata.name].flat().join('-'))
+  const { source, chartName, defaults, packagedAs } = await chartOf(object, follower)
+  const { tree, ...pairs } = valuesOf(object, follower)
+  const settings = { ...pairs, ...helmOptionsOf(spec) }
+  const renderer = PostRenderer.of(spec, tools)
+  const allButChart = [name, namespace, tree, settings, renderer?.settings]
   const chart: Chart = {
     name: chartName,
-    digest: digestOf([source.digest, name, namespace, defaults.digest, texts, settings, renderers, skipsHooks]),
+    digest: digestOf([source.digest, defaults.digest, allButChart]),
     async release() {
       const folder = await source.load()
       const files = defaults.read(folder)
       const release = tools.release(files.length > 0 ? await source.load(false) : folder, name, namespace)
-      return { ...release, ...settings, values: [...files, ...texts].map((text) => tools.workspace.writeValues(text)) }
+      return { ...release, ...settings, values: [...files, toYaml(tree)].map((text) => tools.workspace.writeValues(text)) }
     },
-    read: renderers.length > 0 || skipsHooks ? (output, folder) => postRendered(output, folder, renderers, skipsHooks, tools) : undefined,
+    read: renderer && ((output, folder) => renderer.read(output, folder)),
   }
+  const keepsOnNewChart = textAt(spec, 'upgrade', 'chartNameChangeStrategy') === 'InPlaceUpdate'
+  const storage = textAt(spec, 'storageNamespace') ?? object.metadata.namespace
   return {
     ...{ manifests: [], charts: [chart], namespace, prunes: true },
-    createsNamespace: valueAt(spec, 'install', 'createNamespace') === true,
-    policyOf: (one) => ({ isKept: annotationList(one, 'helm.sh/resource-policy').includes('keep') }),
+    createsNamespace: target !== undefined && valueAt(spec, 'install', 'createNamespace') === true,
+    policyOf: (one) => ({ isKept: annotationList(one, 'helm.sh/resource-policy').includes('keep'), ...renderer?.policyOf(one) }),
+    identity: { name, namespace, storage, ...(!keepsOnNewChart && { chart: source.name ?? chartName }) },
+    trigger: packagedAs && digestOf([packagedAs, allButChart]),
   }
 }
 
@@ -60,6 +61,8 @@ interface NamedChart {
   readonly chartName: string
   /** The `valuesFiles`, which replace the chart's own values.yaml. */
   readonly defaults: { readonly digest: unknown; read(chartFolder: string): string[] }
+  /** Set if source-controller packages the chart again only when this changes. */
+  readonly packagedAs?: string | undefined
 }
 
 async function chartOf(release: KubeObject, follower: Follower): Promise<NamedChart> {
@@ -67,12 +70,14 @@ async function chartOf(release: KubeObject, follower: Follower): Promise<NamedCh
     const [kind, namespace, name] = referenceOf(reference, referrer)
     const found = follower.find(kind, namespace, name)
     if (!found) throw cannotFollow(`the repository has no ${kind} ${namespace}/${name}, which is the source of its chart`)
-    return found
+    return requireValid(found, follower.application)
   }
   const isPlainHttp = (source: KubeObject): boolean => valueAt(source, 'spec', 'insecure') === true
   const chartRef = valueAt(release, 'spec', 'chartRef')
   if (!chartRef && !valueAt(release, 'spec', 'chart')) throw cannotFollow('it names no chart')
-  const owner = chartRef && textAt(chartRef, 'kind') !== 'ExternalArtifact' ? required(chartRef, release) : release
+  const template = fieldsAt(release, 'spec', 'chart')
+  const own = template['kind'] === 'OCIRepository' ? { ...release, kind: 'OCIRepository', spec: template['spec'] } : release
+  const owner = chartRef && textAt(chartRef, 'kind') !== 'ExternalArtifact' ? required(chartRef, release) : own
   if (owner.kind === 'OCIRepository') {
     const url = textAt(owner, 'spec', 'url') ?? ''
     const digest = textAt(owner, 'spec', 'ref', 'digest')
@@ -80,9 +85,9 @@ async function chartOf(release: KubeObject, follower: Follower): Promise<NamedCh
     const source = remoteChart({ repository: digest ? `${url}@${digest}` : url, version, isPlainHttp: isPlainHttp(owner) }, follower.tools)
     return { source, chartName: url.split('/').at(-1) ?? '', defaults: { digest: [], read: () => [] } }
   }
-  const spec = owner === release ? { sourceRef: chartRef, ...fieldsAt(release, 'spec', 'chart', 'spec') } : fieldsAt(owner, 'spec')
+  const spec = owner === release ? { sourceRef: chartRef, ...fieldsAt(template, 'spec') } : fieldsAt(owner, 'spec')
   const chartName = textAt(spec, 'chart') ?? '.'
-  const files = [...textsAt(spec, 'valuesFiles'), ...[textAt(spec, 'valuesFile') ?? []].flat()]
+  const files = textsAt(spec, 'valuesFiles')
   const textsIn = (repository: Repository): string[] =>
     files
       .map((file) => join(repository.root, file))
@@ -90,47 +95,46 @@ async function chartOf(release: KubeObject, follower: Follower): Promise<NamedCh
       .map((path) => repository.readText(path))
   if (textAt(spec, 'sourceRef', 'kind') === 'HelmRepository') {
     const index = required(spec['sourceRef'], owner)
-    const remote = { repository: textAt(index, 'spec', 'url') ?? '', name: chartName, version: textAt(spec, 'version') }
+    const repository = textAt(index, 'spec', 'url') ?? ''
+    if (repository.startsWith('oci://') !== (textAt(index, 'spec', 'type') === 'oci'))
+      throw new SyncFailure(`the HelmRepository ${index.metadata.name} must have both an oci:// URL and the type oci, or neither`)
+    const remote = { repository, name: chartName, version: textAt(spec, 'version') }
     const source = remoteChart({ ...remote, isPlainHttp: isPlainHttp(index) }, follower.tools)
     return { source, chartName, defaults: { digest: files, read: (folder) => textsIn(new Repository(folder)) } }
   }
-  const { repository, folder } = await sourceFolder(spec['sourceRef'], owner, chartName, follower)
+  const { repository, folder } = await sourceFolder(spec['sourceRef'], owner, chartName, follower, ['spec', 'chart', 'spec', 'chart'])
   const texts = textsIn(repository)
-  return { source: chartIn(repository, resolve(folder), follower.tools), chartName, defaults: { digest: texts, read: () => texts } }
+  const source = chartIn(repository, resolve(folder), follower.tools)
+  const followsVersion = textAt(spec, 'reconcileStrategy') !== 'Revision' && textAt(spec, 'sourceRef', 'kind') !== 'ExternalArtifact'
+  const packagedAs = followsVersion ? digestOf([source.name, source.version, spec]) : undefined
+  return { source, chartName, defaults: { digest: texts, read: () => texts }, packagedAs }
 }
 
-/** The texts of the values files in order, and the pairs for `--set`. A `targetPath` overrides even the inline values. */
-function valuesOf(release: KubeObject, { find, application }: Follower): { texts: string[]; set: string[] } {
-  const texts: string[] = []
-  const set: string[] = []
-  for (const reference of listAt(release, 'spec', 'valuesFrom')) {
+function valuesOf(release: KubeObject, { find, application }: Follower): Values {
+  const sources = listAt(release, 'spec', 'valuesFrom').flatMap((reference, i): Parameters<typeof mergeValues>[0] => {
+    const field = ['spec', 'valuesFrom', i]
     const [kind, namespace, name] = referenceOf(reference, release)
+    const described = `${kind} ${namespace}/${name}`
     const key = textAt(reference, 'valuesKey') ?? 'values.yaml'
-    const target = textAt(reference, 'targetPath')
+    const path = textAt(reference, 'targetPath')
     const source = find(kind, namespace, name)
     const data = source && dataOf(source)
-    if (!data?.has(key) && valueAt(reference, 'optional') === true) continue
-    if (data?.size && !data.has(key)) throw cannotFollow(`${kind} ${namespace}/${name} lacks the key ${key}, which its valuesFrom names`)
+    if (!data?.has(key) && valueAt(reference, 'optional') === true) return []
+    if (data?.size && !data.has(key)) throw new SyncFailure(`${described} lacks the key ${key}, which its valuesFrom names`, { field })
     const text = data?.get(key)
-    if (target) set.push(`${target}=${text === undefined ? guess(target, application.guesses) : setValue(text, reference)}`)
-    else if (text === undefined) application.unknownValues.push(`${kind} ${namespace}/${name}`)
-    else texts.push(text)
-  }
-  return { texts: [...texts, toYaml(fieldsAt(release, 'spec', 'values'))], set }
+    if (path) return [{ path, text: text ?? guess(path, application.guesses), isLiteral: valueAt(reference, 'literal') === true }]
+    if (text === undefined) application.unknownValues.push(described)
+    return [{ values: parseValues(text ?? '', described, field) }]
+  })
+  return mergeValues(sources, fieldsAt(release, 'spec', 'values'))
 }
 
-/** Flux gives the text to the parser of Helm's --set, and first removes the quotes around it. */
-const setValue = (text: string, reference: unknown): string =>
-  valueAt(reference, 'literal') ? text.replace(/[\\,{]/g, '\\$&') : text.replace(/^(["'])(.*)\1$/s, '$2')
-
-/** Applies the `postRenderers`, which do not see hooks. */
-async function postRendered(output: string, chart: string, renderers: unknown[], skipsHooks: boolean, tools: Tools): Promise<Manifest[]> {
-  const documents = documentsOf(output)
-  const hooks = await readOutput(chart, skipsHooks ? '' : documents.filter(isHookDocument).join(''))
-  const staging = new Staging().add('0/release.yaml', { content: documents.filter((one) => !isHookDocument(one)).join('') })
-  for (const [i, renderer] of [{}, ...renderers].entries()) {
-    const fields: Fields = { resources: [i === 0 ? 'release.yaml' : `../${i - 1}`] }
-    staging.add(`${i}/kustomization.yaml`, { content: toYaml(withOverrides(fields, fieldsAt(renderer, 'kustomize'))) })
+function parseValues(text: string, source: string, field: FieldPath): Fields {
+  try {
+    const values = parseYamlDocuments(text)[0]?.value ?? {}
+    if (!isRecord(values)) throw new Error('they are not a mapping')
+    return values
+  } catch (error) {
+    throw new SyncFailure(`the values in ${source} cannot be read: ${messageOf(error)}`, { field })
   }
-  return [...(await buildCopy(staging, String(renderers.length), tools)), ...hooks]
 }

@@ -3,15 +3,18 @@ import { posix } from 'node:path'
 import { isMisspelling } from '../../../../base/nearest.js'
 import { describeObject } from '../../../../faults/verdicts/invariants/cluster-state.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
-import { cannotFollow, listAt, textAt } from '../fields.js'
-import { type Follower, folderIn } from './application.js'
+import { valueAt } from '../../objects.js'
+import type { FieldPath } from '../../types.js'
+import { cannotFollow, listAt, SyncFailure, textAt } from '../fields.js'
+import { hasOldVersion, violationsOf } from '../flux-schema.js'
+import { type Application, addFailure, type Follower, folderIn, requireSupport } from './application.js'
+import { isRange } from './downloads.js'
+import { artifactOf } from './flux-artifact.js'
 import type { Repository } from './repository.js'
 
 export interface SourceFolder {
   readonly repository: Repository
   readonly folder: string
-  /** The source object, if the repository has it. It may be missing, as when `flux bootstrap` created it only in the cluster. */
-  readonly source: KubeObject | undefined
 }
 
 export function referenceOf(reference: unknown, referrer: KubeObject): readonly [kind: string, namespace: string, name: string] {
@@ -19,25 +22,56 @@ export function referenceOf(reference: unknown, referrer: KubeObject): readonly 
   return [textAt(reference, 'kind') ?? '', namespace, textAt(reference, 'name') ?? '']
 }
 
-/** Throws 'InvalidManifest'. */
-export async function sourceFolder(reference: unknown, referrer: KubeObject, path: string, follower: Follower): Promise<SourceFolder> {
+export const defaultedFields = ['interval', 'prune']
+
+const lacksDefault = (object: KubeObject, field: FieldPath): boolean =>
+  field.length === 2 && defaultedFields.includes(String(field[1])) && valueAt(object, ...field) === undefined
+
+/** Records what is unsupported or invalid in the application's declaration, or in one of its sources. Returns the object. */
+export function requireValid(object: KubeObject, application: Application): KubeObject {
+  requireSupport(object, application)
+  if (hasOldVersion(object)) application.unsupported.set(`the older API ${object.apiVersion}`, object)
+  // Whatever applies a root may add these fields with a patch, as many repositories do for all their applications.
+  const isInRoot = !application.parent?.declaration
+  const violation = violationsOf(object).find(({ field }) => !(isInRoot && lacksDefault(object, field)))
+  const place = violation && object.kind === application.declaration?.object.kind ? { field: violation.field } : undefined
+  if (violation) addFailure(application, new SyncFailure(`the API server refuses ${describeObject(object)}: ${violation.message}`, place))
+  return object
+}
+
+/** Throws 'InvalidManifest'. `field` is where the application's declaration has `path`. */
+export async function sourceFolder(
+  reference: unknown,
+  referrer: KubeObject,
+  path: string,
+  follower: Follower,
+  field?: FieldPath,
+): Promise<SourceFolder> {
   const [kind, namespace, name] = referenceOf(reference, referrer)
+  if (!name) throw cannotFollow('it names no source')
   if (kind === 'ExternalArtifact') return generatedFolder(name, path, follower)
+  // The source may be missing, as when `flux bootstrap` created it only in the cluster.
   const source = follower.find(kind, namespace, name)
-  if (kind === 'GitRepository') {
-    const revision = ['commit', 'name', 'tag', 'branch'].map((field) => textAt(source, 'spec', 'ref', field)).find(Boolean)
-    // `flux bootstrap` gives this name to the repository that it writes to.
-    const url = name === 'flux-system' ? undefined : textAt(source, 'spec', 'url')
-    if (!source && name !== 'flux-system') assumeOwn(namespace, name, follower)
-    const repository = await follower.repositoryAt(url, revision ?? textAt(source, 'spec', 'ref', 'semver'), path)
-    return { repository, folder: folderIn(repository, path, follower), source }
+  if (source) requireValid(source, follower.application)
+  const isGit = kind === 'GitRepository'
+  if (isGit && !source && name !== 'flux-system') assumeOwn(namespace, name, follower)
+  // `flux bootstrap` gives this name to the repository that it writes to.
+  const url = isGit && name !== 'flux-system' ? textAt(source, 'spec', 'url') : undefined
+  const files = await follower.repositoryAt(url, isGit ? revisionOf(source) : undefined, path)
+  if (!isGit) {
+    // Other sources are not downloaded. A repository often publishes itself as an artifact, so look for the path in the checked files.
+    if (!/\w/.test(path) || !files.hasFolder(`${files.root}/${path}`))
+      throw cannotFollow(`its source is the ${kind} ${namespace}/${name}, which a check does not download`)
+    follower.application.assumed.assume('own-source', 'These sources have the checked files', `${kind} ${namespace}/${name}`)
   }
-  // Other sources are not downloaded. A repository often publishes itself as an artifact, so look for the path in the checked files.
-  const repository = await follower.repositoryAt(undefined, undefined, path)
-  if (!/\w/.test(path) || !repository.hasFolder(`${repository.root}/${path}`))
-    throw cannotFollow(`its source is the ${kind} ${namespace}/${name}, which a check does not download`)
-  follower.application.assumed.assume('own-source', 'These sources have the checked files', `${kind} ${namespace}/${name}`)
-  return { repository, folder: folderIn(repository, path, follower), source }
+  const repository = await artifactOf(files, source, follower)
+  return { repository, folder: folderIn(repository, path, follower, field) }
+}
+
+function revisionOf(source: KubeObject | undefined): string {
+  const [commit, name, semver, tag, branch] = ['commit', 'name', 'semver', 'tag', 'branch'].map((key) => textAt(source, 'spec', 'ref', key))
+  const range = semver && !isRange(semver) ? `=${semver}` : semver
+  return commit ?? name ?? range ?? tag ?? branch ?? 'master'
 }
 
 /**
@@ -47,7 +81,7 @@ export async function sourceFolder(reference: unknown, referrer: KubeObject, pat
 function assumeOwn(namespace: string, name: string, { application, list }: Follower): void {
   const known = ['flux-system', ...list('GitRepository').map(({ metadata }) => metadata.name)]
   const meant = known.find((one) => one !== name && isMisspelling(name, one))
-  if (meant) throw cannotFollow(`the repository has no GitRepository ${namespace}/${name}. Did you mean ${meant}?`)
+  if (meant) throw new SyncFailure(`the repository has no GitRepository ${namespace}/${name}. Did you mean ${meant}?`)
   application.assumed.assume('own-source', 'These sources have the checked files', `GitRepository ${namespace}/${name}`)
 }
 
@@ -55,6 +89,7 @@ function assumeOwn(namespace: string, name: string, { application, list }: Follo
 function generatedFolder(name: string, path: string, follower: Follower): Promise<SourceFolder> {
   for (const generator of follower.list('ArtifactGenerator')) {
     const copies = listAt(generator, 'spec', 'artifacts').flatMap((one) => (textAt(one, 'name') === name ? listAt(one, 'copy') : []))
+    if (copies.length > 0) requireValid(generator, follower.application)
     for (const copy of copies.toReversed()) {
       const [, alias, from] = /^@([^/]+)\/([^*]*?)\/?\*\*$/.exec(textAt(copy, 'from') ?? '') ?? []
       const source = listAt(generator, 'spec', 'sources').find((one) => textAt(one, 'alias') === alias)

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { dirname, join, resolve, sep } from 'node:path'
 import { promisify } from 'node:util'
 import { CodedError, messageOf } from '../../../../base/errors.js'
@@ -66,4 +67,8 @@ export async function fetchRevision(url: string, revision: string, to: string, s
   await git(to, ['init', '--quiet', '--template='], signal)
   await git(to, ['fetch', '--quiet', '--depth=1', '--', url, revision], signal)
   await git(to, ['checkout', '--quiet', 'FETCH_HEAD'], signal)
+}
+
+export async function tagsOf(url: string, signal: AbortSignal | undefined): Promise<string[]> {
+  return (await git(tmpdir(), ['ls-remote', '--tags', '--refs', '--', url], signal)).match(/(?<=\trefs\/tags\/).*/g) ?? []
 }

@@ -33,10 +33,8 @@ export interface Recorder {
 
 export async function changeOf(now: Revision, before: Revision | undefined, recorder: Recorder): Promise<Change> {
   const unit = await now.unit()
-  const old = await before?.unit().catch(() => undefined)
-  // Flux replaces a release whose name or namespace changes, and does not upgrade it.
-  const isReplaced =
-    old?.release && unit.release && (['name', 'namespace'] as const).some((field) => old.release?.[field] !== unit.release?.[field])
+  const identity = Object.entries(now.application.content?.identity ?? {})
+  const isReplaced = identity.some(([field, value]) => value !== (before?.application.content?.identity?.[field] ?? value))
   return {
     current: () => inputOf(now, undefined, recorder),
     base: before && {
@@ -121,11 +119,11 @@ function asSynced(manifests: readonly Manifest[], application: KubeObject): Mani
   })
 }
 
-function remarksOf({ assumed, guesses, unknownValues }: Application): CheckInput['remarks'] {
+function remarksOf({ assumed, guesses, unknownValues, content }: Application): CheckInput['remarks'] {
   for (const name of guesses.values()) assumed.assume('unknown-value', 'These values are not in the repository, and are made up', name)
   for (const name of unknownValues)
     assumed.assume('unknown-value', 'These have values for the chart, which are unknown and change nothing', name)
-  return { assumed: assumed.lines(), hidden: assumed.counts(), skipped: [] }
+  return { assumed: assumed.lines(), hidden: assumed.counts(), skipped: content?.skipped ?? [] }
 }
 
 const objectOf = ({ object }: ManifestFinding, { objects }: Unit): KubeObject | undefined =>

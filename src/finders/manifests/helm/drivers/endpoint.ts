@@ -11,12 +11,11 @@ import {
   type HelmOutput,
   type HelmRelease,
   type HelmTarget,
+  type HelmVerb,
   runHelm,
 } from '../../../../cluster/threads/handle/drivers/helm.js'
 import type { Started } from '../../../../cluster/threads/lifecycle.js'
 import type { ApiFrame, ApiRequest } from '../../../../kubernetes/apiserver/protocol.js'
-
-export type HelmVerb = 'install' | 'upgrade' | 'rollback' | 'uninstall'
 
 type Serve = (request: ApiRequest, closed: AbortSignal) => AsyncIterable<ApiFrame>
 
@@ -64,7 +63,7 @@ class HelmEndpoint {
    */
   async write(verb: HelmVerb, serve: Serve, isRenderable: boolean): Promise<HelmOutput & { readonly hasReadRelease: boolean }> {
     const release = this.#release
-    const command = verb === 'install' ? [verb, '--create-namespace'] : [verb]
+    const command = [verb, ...(verb === 'install' ? ['--create-namespace'] : []), ...(release.commands?.[verb].flags ?? [])]
     const takesChart = verb === 'install' || verb === 'upgrade'
     const last = takesChart ? chartArguments(release) : ['--', release.name, ...(verb === 'rollback' ? ['1'] : [])]
     // The trial has the same subcommand and flags, because a launcher may choose the cluster by them.

@@ -4,18 +4,18 @@ import { defined } from '../../../../base/assert.js'
 import { codeOf } from '../../../../base/errors.js'
 import { grouped } from '../../../../base/lists.js'
 import { internals } from '../../../../cluster/threads/cluster.js'
-import { cannotRender, type HelmRelease } from '../../../../cluster/threads/handle/drivers/helm.js'
+import { cannotRender, type HelmRelease, type HelmVerb } from '../../../../cluster/threads/handle/drivers/helm.js'
 import type { Started } from '../../../../cluster/threads/lifecycle.js'
 import type { Cluster } from '../../../../cluster/threads/types.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import { isManifestOf, type KindRef } from '../../objects.js'
 import type { LaterStep, Recording } from '../../recording.js'
 import type { Manifest } from '../../types.js'
-import { type HelmVerb, withEndpoint } from './endpoint.js'
+import { withEndpoint } from './endpoint.js'
 import { failuresOf, releaseObject, unknownKindsIn } from './failures.js'
 import { Recorder } from './recorder.js'
 import { ageRelease, applySurroundings } from './server.js'
-import { emptyChart, type readOutput, templateFile } from './templates.js'
+import { emptyChart, isFromCrdsFolder, type readOutput, templateFile } from './templates.js'
 
 /** An installation or an upgrade. The release's `installed` objects are applied before it. */
 export interface Operation {
@@ -36,6 +36,7 @@ interface Run {
   readonly error: string | undefined
   /** Whether Helm got as far as looking for the release, which it does after it has read the chart and its values. */
   readonly hasReadChart: boolean
+  readonly wait: boolean | undefined
 }
 
 export function ignoreInvalid(error: unknown): undefined {
@@ -52,7 +53,14 @@ const systemOf = (cluster: Cluster): Started => defined(internals.get(cluster), 
 export async function deploy(cluster: Cluster, operation: Operation, installation?: Outcome): Promise<Outcome> {
   const { release, template } = operation
   if (installation?.failures.length)
-    return { rendered: template ?? [], requests: [], failures: [], unknownKinds: [], hasRevision: false, wait: release.wait }
+    return {
+      rendered: template ?? [],
+      requests: [],
+      failures: [],
+      unknownKinds: [],
+      hasRevision: false,
+      wait: release.commands?.upgrade.wait,
+    }
   await applySurroundings(cluster, release.installed, release.namespace)
   const run = await runRecorded(cluster, installation ? 'upgrade' : 'install', operation)
   const { error, recorder } = run
@@ -81,14 +89,19 @@ export async function follow(cluster: Cluster, step: LaterStep, first: Operation
   return outcomeOf(release, run, withStored(known, stored, release.namespace), current.rendered)
 }
 
-function outcomeOf(release: HelmRelease, { recorder, error }: Run, objects: readonly Manifest[], previous: readonly Manifest[]): Outcome {
+function outcomeOf(
+  release: HelmRelease,
+  { recorder, error, wait }: Run,
+  objects: readonly Manifest[],
+  previous: readonly Manifest[],
+): Outcome {
   const file = templateFile(release.chart, /[\w./-]+\/templates\/[\w./-]+/.exec(error ?? '')?.[0] ?? release.chart)
   const rendered = [...objects, { object: releaseObject(release), locate: () => ({ file }) }]
   return {
     rendered,
     requests: recorder.requests(),
     failures: error === undefined ? [] : failuresOf({ release, error, refused: recorder.refused, rendered, previous }),
-    wait: release.wait,
+    wait,
     unknownKinds: unknownKindsIn(error ?? ''),
     hasRevision: recorder.hasRevision,
   }
@@ -99,10 +112,16 @@ async function runRecorded(cluster: Cluster, verb: HelmVerb, { release, template
   const system = systemOf(cluster)
   if (verb !== 'install') await ageRelease(cluster)
   const recorder = new Recorder(cluster, system.transport)
+  const wait = release.commands?.[verb].wait
+  if (verb === 'upgrade' && release.upgradesCrds)
+    for (const { object } of template?.filter(isFromCrdsFolder) ?? [])
+      await recorder.applyDefinition(object, release.upgradesCrds === 'CreateReplace')
+  const [refused] = recorder.refused
+  if (refused) return { recorder, error: refused.status.message ?? '', hasReadChart: true, wait }
   const { error, hasReadRelease } = await withEndpoint(system, release, (endpoint) =>
     endpoint.write(verb, (request, closed) => recorder.serve(request, closed), template !== undefined),
   )
-  return { recorder, error, hasReadChart: hasReadRelease }
+  return { recorder, error, hasReadChart: hasReadRelease, wait }
 }
 
 /** The objects and hooks of the latest revision. There are none if the server refused to store it. */

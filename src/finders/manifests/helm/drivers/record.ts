@@ -29,8 +29,8 @@ export async function recordChart(
   kubernetesVersion: string,
   steps: readonly string[] = laterSteps,
 ): Promise<ChartRecording> {
-  const releases = upgrade ? [install, upgrade] : [install]
   const helm = `Helm ${/\d+\.\d+\.\d+/.exec((await runHelm(install, ['version', '--short'])).stdout) ?? ''}`.trim()
+  const releases = (upgrade ? [install, upgrade] : [install]).map((one) => (helm.startsWith('Helm 3.') ? forHelm3(one) : one))
   const further: KindRef[] = []
   const read = createOutputReader()
   let timeouts = 0
@@ -62,6 +62,15 @@ export async function recordChart(
       await (await starting).stop()
     }
   }
+}
+
+/** Helm 3 applies only on the client side. */
+function forHelm3(release: HelmRelease): HelmRelease {
+  const commands = Object.entries(release.commands ?? {}).map(([verb, { flags, wait }]) => {
+    const known = flags.filter((flag) => !/^--(server-side|force-conflicts)/.test(flag))
+    return [verb, { wait, flags: known.map((flag) => flag.replace('--force-replace', '--force')) }]
+  })
+  return { ...release, commands: release.commands && Object.fromEntries(commands) }
 }
 
 interface Outcomes {

@@ -64,6 +64,18 @@ export class Recorder {
     for await (const bytes of chunks) yield { bytes }
   }
 
+  /** Applies a CRD as Flux does before it runs Helm, and records that. Unless `replaces` is set, an existing CRD is left alone. */
+  async applyDefinition(definition: KubeObject, replaces: boolean): Promise<void> {
+    const name = encodeURIComponent(definition.metadata.name)
+    const request: ApiRequest = {
+      method: 'PATCH',
+      path: `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${name}?fieldManager=helm&force=true`,
+      headers: { 'content-type': 'application/apply-patch+yaml' },
+      body: new TextEncoder().encode(exactJson(definition)),
+    }
+    if (replaces || !(await this.#read(request))) await this.#write(request)
+  }
+
   /** Returns the response to a request that is handled here. Returns undefined if the request must go to the API server unchanged. */
   async #intercept(request: ApiRequest): Promise<ApiResponse | undefined> {
     if (request.method === 'GET') {

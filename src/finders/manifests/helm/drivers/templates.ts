@@ -19,6 +19,10 @@ export function templateFile(chart: string, template: string): string {
   return existsSync(onDisk) ? onDisk : template
 }
 
+/** Whether the object is a CRD in the crds/ folder of a chart, which Helm neither renders nor upgrades. */
+export const isFromCrdsFolder = ({ object, locate }: Manifest): boolean =>
+  object.kind === 'CustomResourceDefinition' && /(?<![/\\]templates[/\\].*)[/\\]crds[/\\]/.test(locate([]).file)
+
 const parse = (chart: string, text: string, counter?: ObjectCounter): Promise<Manifest[]> =>
   readText(text, chart, { origin: `the output of the chart "${chart}"`, counter })
 

@@ -1,0 +1,135 @@
+/** The outcome of pull requests in a Flux repository. test/oracle/gitops/ compares the same behaviour with the real controllers. */
+import t from 'tap'
+import { checkManifests } from '../../../src/library/sim.js'
+import { changeSelector, deployment } from '../../oracle/gitops/flux/draft.js'
+import { configMap, git, helmRelease, kustomization, object, repository, write } from './gitops-samples.js'
+
+t.setTimeout(900_000)
+
+const apps = (spec = {}) => ({ 'cluster/apps.yaml': kustomization('apps', './apps', spec) })
+const base = {
+  ...apps(),
+  'apps/namespace.yaml': object('v1', 'Namespace', 'shop', undefined),
+  'apps/settings.yaml': configMap('settings', {}),
+}
+
+/** Checks a change to `base`. A file of `change` that is null is removed. */
+async function check(t, before, change) {
+  const root = repository(t, { ...base, ...before })
+  const removed = Object.keys(change).filter((path) => change[path] === null)
+  write(root, Object.fromEntries(Object.entries(change).filter(([path]) => !removed.includes(path))))
+  for (const path of removed) git(root, 'rm', '-q', path)
+  const result = await checkManifests(root, { base: 'HEAD', steps: ['install'], seeds: 1 })
+  const objects = result.applications.flatMap((one) => one.objects ?? [])
+  return { ...result, objects, message: result.findings[0]?.message, location: result.findings[0]?.location }
+}
+
+const failure = (message) => ({ outcome: 'failed', message })
+const passed = { outcome: 'passed' }
+
+function marked(one, key, value) {
+  return { ...one, metadata: { ...one.metadata, labels: { [`kustomize.toolkit.fluxcd.io/${key}`]: value } } }
+}
+
+t.test('a build that Flux refuses is a finding', async (t) => {
+  const withVariable = apps({ postBuild: { substitute: { COLOR: 'blue' } } })
+  const undefinedVariable = await check(t, withVariable, { 'apps/settings.yaml': configMap('settings', { color: '$'.concat('{COLOUR}') }) })
+  t.match(undefinedVariable, { ...failure(/COLOUR is not defined/), location: { file: /settings\.yaml$/ } })
+  t.match(await check(t, {}, apps({ postBuild: { substitute: { 'cluster-name': 'a' } } })), failure(/variable "cluster-name"/))
+  t.match(await check(t, {}, { 'apps/kustomization.yaml': { helmCharts: [{ name: 'a' }] } }), failure(/helmCharts, which Flux does not/))
+  const secret = object('v1', 'Secret', 'token', 'shop', { data: { a: 'ENC[AES256_GCM,data:AAAA]' }, sops: { version: '3.9.0' } })
+  t.match(await check(t, {}, { 'apps/secret.yaml': secret }), failure(/no spec.decryption/))
+  t.match(await check(t, apps({ decryption: { provider: 'sops' } }), { 'apps/secret.yaml': secret }), passed)
+})
+
+t.test('an invalid Flux object is a finding, and an unsupported one is inconclusive', async (t) => {
+  t.match(await check(t, {}, apps({ interval: '1d' })), failure(/spec.interval must be a duration/))
+  t.match(await check(t, {}, apps({ prune: undefined })), failure(/spec.prune is required/))
+  const reasonOf = async (change) => (await check(t, {}, change)).applications.find(({ status }) => status === 'inconclusive')?.reason
+  t.match(await reasonOf(apps({ suspend: true })), 'spec.suspend')
+  t.match(await reasonOf(apps({ targetNamespce: 'shop' })), 'spec.targetNamespce (unknown)')
+  t.match(await reasonOf({ 'apps/settings.yaml': marked(configMap('settings', {}), 'prun', 'disabled') }), 'prun=disabled (unknown)')
+  const old = { ...kustomization('apps', './apps'), apiVersion: 'kustomize.toolkit.fluxcd.io/v1beta2' }
+  t.match(await reasonOf({ 'cluster/apps.yaml': old }), 'the older API')
+})
+
+t.test('a reference that Flux waits for in vain is a finding', async (t) => {
+  const infra = (spec = {}) => ({ 'cluster/infra.yaml': kustomization('infra', './infra', spec), 'infra/a.yaml': configMap('a', {}) })
+  const dependent = apps({ dependsOn: [{ name: 'infra' }] })
+  t.match(await check(t, infra(), dependent), passed)
+  t.match(await check(t, infra(), apps({ dependsOn: [{ name: 'infar' }] })), failure(/Did you mean flux-system\/infra/))
+  t.match(await check(t, {}, dependent), failure(/which nothing in the repository creates/))
+  t.match(await check(t, { ...infra(), ...dependent }, { 'cluster/infra.yaml': null }), failure(/which the change removes/))
+  t.match(await check(t, infra({ dependsOn: [{ name: 'apps' }] }), dependent), failure(/which in turn waits for it/))
+  const checking = apps({ healthChecks: [{ kind: 'ConfigMap', name: 'settings', namespace: 'shop' }] })
+  t.match(await check(t, checking, { 'apps/settings.yaml': null }), failure(/healthChecks\[0] needs ConfigMap shop\/settings/))
+  t.match(await check(t, dependent, { 'apps/more.yaml': configMap('more', {}) }), passed, 'an old dependency may be made elsewhere')
+})
+
+t.test('labels keep an object from changes and from pruning', async (t) => {
+  const web = marked(deployment('web', 'shop'), 'ssa', 'IfNotPresent')
+  const changed = structuredClone(web)
+  changeSelector(changed)
+  t.match(await check(t, { 'apps/web.yaml': web }, { 'apps/web.yaml': changed }), passed)
+  const kept = ['ConfigMap shop/settings', 'Namespace shop']
+  const settings = configMap('settings', {})
+  t.strictSame(
+    (await check(t, { 'apps/settings.yaml': marked(settings, 'prune', 'Disabled') }, { 'apps/settings.yaml': null })).objects,
+    kept,
+  )
+  t.strictSame((await check(t, {}, { 'apps/settings.yaml': marked(settings, 'reconcile', 'disabled') })).objects, kept)
+})
+
+const metadata = (version, name = 'web') => ({ 'chart/Chart.yaml': { apiVersion: 'v2', name, version } })
+const release = (spec = {}) => ({ 'apps/web.yaml': helmRelease('web', { chart: './chart' }, spec) })
+const chart = (spec = {}) => ({ ...release(spec), ...metadata('1.0.0'), 'chart/templates/a.yaml': configMap('a', {}) })
+const template = (content) => ({ ...metadata('1.1.0'), 'chart/templates/b.yaml': content })
+
+t.test('an upgrade treats CRDs as upgrade.crds says', async (t) => {
+  function widgets(spec) {
+    const properties = Object.fromEntries(Object.keys(spec).map((name) => [name, { type: 'integer' }]))
+    const schema = { openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } } }
+    const versions = [{ name: 'v1', served: true, storage: true, schema }]
+    const definition = { group: 'example.com', names: { kind: 'Widget', plural: 'widgets' }, scope: 'Namespaced', versions }
+    return {
+      'chart/crds/a.yaml': object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'widgets.example.com', undefined, {
+        spec: definition,
+      }),
+      'chart/templates/b.yaml': object('example.com/v1', 'Widget', 'first', 'shop', { spec }),
+    }
+  }
+  const next = { ...metadata('1.1.0'), ...widgets({ size: 1, weight: 2 }) }
+  t.match(await check(t, { ...chart({ upgrade: { crds: 'CreateReplace' } }), ...widgets({ size: 1 }) }, next), passed)
+  t.match(await check(t, { ...chart(), ...widgets({ size: 1 }) }, next), failure(/weight/))
+  t.match(await check(t, chart(), next), passed, 'a new CRD is created by default')
+  t.match(await check(t, chart({ upgrade: { crds: 'Skip' } }), next), failure(/no matches for kind "Widget"/))
+})
+
+t.test("Helm gets the release's options", async (t) => {
+  const both = (options) => ({ install: options, upgrade: options })
+  const moved = { ...template(configMap('settings', {})), 'apps/settings.yaml': null }
+  const user = deployment('web', 'shop')
+  Object.assign(user.spec.template.spec.containers[0], { envFrom: [{ configMapRef: { name: 'settings' } }] })
+  const using = { ...apps({ prune: false }), 'chart/templates/web.yaml': user }
+  t.match(await check(t, { ...chart(), ...using }, moved), passed)
+  t.match(await check(t, { ...chart(both({ disableTakeOwnership: true })), ...using }, moved), failure(/invalid ownership/))
+  const strict = { ...metadata('1.1.0'), 'chart/values.schema.json': '{"required": ["absent"]}' }
+  t.match(await check(t, chart(both({ disableSchemaValidation: true })), strict), passed)
+  const hook = template({ ...configMap('b', { count: 1 }), metadata: { name: 'b', annotations: { 'helm.sh/hook': 'pre-upgrade' } } })
+  t.match(await check(t, chart({ install: { disableHooks: true } }), hook), failure(/count/))
+  t.match(await check(t, chart({ upgrade: { disableHooks: true } }), hook), passed)
+})
+
+t.test('another chart replaces the release, and the same version of a chart in Git is not deployed', async (t) => {
+  const web = deployment('web', 'shop')
+  const changed = structuredClone(web)
+  changeSelector(changed)
+  const renamed = { ...template(changed), ...metadata('1.0.0', 'other') }
+  t.match(await check(t, { ...chart(), 'chart/templates/b.yaml': web }, renamed), passed)
+  const { applications, notChecked } = await check(t, chart(), { 'chart/templates/b.yaml': configMap('b', {}) })
+  t.match(
+    applications.find(({ name }) => name.startsWith('helmrelease')),
+    { status: 'unchanged' },
+  )
+  t.match(notChecked.join('\n'), 'raise the version in its Chart.yaml')
+})
