@@ -80,6 +80,15 @@ t.test('labels keep an object from changes and from pruning', async (t) => {
   t.strictSame((await check(t, {}, { 'apps/settings.yaml': marked(settings, 'reconcile', 'disabled') })).objects, kept)
 })
 
+t.test('a Kustomization with wait needs its claims to be bound', async (t) => {
+  const fields = { provisioner: 'disks.example.com', volumeBindingMode: 'WaitForFirstConsumer' }
+  const spec = { storageClassName: 'late', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+  const late = object('storage.k8s.io/v1', 'StorageClass', 'late', undefined, fields)
+  const change = { 'apps/claim.yaml': [late, object('v1', 'PersistentVolumeClaim', 'unused', 'shop', { spec })] }
+  t.match(await check(t, apps({ wait: true }), change), failure(/shop\/unused is never bound/))
+  t.match(await check(t, {}, change), passed)
+})
+
 const metadata = (version, name = 'web') => ({ 'chart/Chart.yaml': { apiVersion: 'v2', name, version } })
 const release = (spec = {}) => ({ 'apps/web.yaml': helmRelease('web', { chart: './chart' }, spec) })
 const chart = (spec = {}) => ({ ...release(spec), ...metadata('1.0.0'), 'chart/templates/a.yaml': configMap('a', {}) })

@@ -78,7 +78,7 @@ function planOf(
   const ownSync = event === 'install' ? sync : upgradeSync
   const plain = { ...annotatedPlan(entries, event, toDelete, assumed, ownSync), writeModes: ownSync && writeModesOf(entries, ownSync) }
   const recorded = event === 'install' ? recording?.install : recording?.upgrade
-  if (!recorded) return plain
+  if (!recorded) return ownSync?.waitsForClaims ? { ...plain, wait: true } : plain
   const chart = recordedPlan(recorded, event, namespace)
   const inUse = new Set(entries.map(({ object }) => object.metadata.namespace))
   const createsSharedNamespace = (action: Action): boolean =>

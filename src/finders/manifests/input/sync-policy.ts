@@ -33,4 +33,6 @@ export interface Sync {
   readonly policyOf: PolicyOf
   /** Whether the order is Argo CD's, although no object has its annotations. */
   readonly isArgo: boolean
+  /** Whether the sync fails unless every claim is bound. */
+  readonly waitsForClaims?: boolean | undefined
 }

@@ -6,6 +6,7 @@ import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
 import { controllerReference } from '../../../kubernetes/api/meta/owner-references.js'
 import { isHook } from '../../../kubernetes/api/meta/release-hooks.js'
 import { isAssumed } from '../input/assumed-objects.js'
+import { writtenBy } from '../input/plan.js'
 import { performActions } from '../install/actions.js'
 import { checkNeeds } from '../install/missing.js'
 import type { Progress } from '../install/progress.js'
@@ -87,7 +88,7 @@ async function deploy(progress: Progress): Promise<void> {
 }
 
 /**
- * Reports the chart's claims that stay Pending. A claim that a broken workload needs is left out, as the workload already has a finding.
+ * Reports the awaited claims that stay Pending. A claim that a broken workload needs is left out, as the workload already has a finding.
  */
 function reportUnboundClaims({ run, release }: Progress): void {
   const needed = new Set(
@@ -96,16 +97,15 @@ function reportUnboundClaims({ run, release }: Progress): void {
       .flatMap(needsOf)
       .map(({ object }) => identityOf(object)),
   )
-  for (const action of release.actions) {
-    if (action.type !== 'apply' && action.type !== 'create') continue
-    const { object } = action
+  const awaited = release.actions.filter(({ type }) => type === 'apply' || type === 'create' || (release.wait && !release.helm))
+  for (const object of awaited.flatMap(writtenBy)) {
     if (!isKind(object, 'PersistentVolumeClaim') || isHook(object) || needed.has(identityOf(object))) continue
     if (valueAt(run.live(object), 'status', 'phase') !== 'Pending') continue
     run.ledger.add({
       rule: 'never-ready',
       object,
       field: ['spec', 'storageClassName'],
-      message: `${describeObject(object)} is never bound, so Helm's --wait never ends.`,
+      message: `${describeObject(object)} is never bound, so ${release.helm ? "Helm's --wait" : "Flux's wait"} never ends.`,
       remedy: 'Mount it in a pod, or give it a volume or a class that binds without one.',
     })
   }

@@ -55,6 +55,8 @@ export interface Content {
   readonly identity?: Readonly<Record<string, string | undefined>>
   /** If this is set and stays the same, Flux does not deploy a change to the chart. */
   readonly trigger?: string | undefined
+  /** Whether Flux waits until every claim is bound, and no other application could bind one. */
+  readonly waitsForClaims?: boolean
   /** What is in the files, and is not applied. */
   readonly skipped?: readonly Skipped[]
 }

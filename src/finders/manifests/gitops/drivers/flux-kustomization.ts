@@ -5,7 +5,9 @@ import { formatPath } from '../../../../base/schema.js'
 import { describeObject } from '../../../../faults/verdicts/invariants/cluster-state.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import type { Skipped } from '../../input/remarks.js'
+import { isKind } from '../../objects.js'
 import type { Manifest } from '../../types.js'
+import { mayNeedDefinition } from '../dependencies.js'
 import { type Fields, fieldsAt, listAt, SyncFailure, textAt, textsAt } from '../fields.js'
 import { isSkipped, kustomizationPolicy, withCommonMetadata, withKnownFields, withoutAnnotations } from '../flux-sync.js'
 import { substitute, variablesOf } from '../variables.js'
@@ -47,7 +49,7 @@ export async function followInstance(object: KubeObject, follower: Follower): Pr
   return contentOf(await build({ repository, folder }, {}, follower), { prune: true }, follower)
 }
 
-function contentOf(built: readonly Manifest[], spec: Fields, { application }: Follower): Content {
+function contentOf(built: readonly Manifest[], spec: Fields, { application, mentions }: Follower): Content {
   const { prune, force, wait, decryption } = spec
   const encrypted = built.find(({ object }) => isRecord(object['sops']))
   if (encrypted && !decryption) {
@@ -62,13 +64,18 @@ function contentOf(built: readonly Manifest[], spec: Fields, { application }: Fo
   }
   const all = built.map(asApplied)
   const skipped = all.map(({ object }) => object).filter(isSkipped)
+  // A claim that binds only when it is mounted may be meant for the pods of a chart, of an operator or of another application.
+  const mayMountElsewhere = ({ object }: Manifest): boolean =>
+    mayNeedDefinition(object) ||
+    (isKind(object, 'PersistentVolumeClaim') && ['claimName', 'existingClaim'].some((field) => mentions(field, object.metadata.name)))
   return {
     manifests: all.filter(({ object }) => !isSkipped(object)),
     namespace: 'default',
     requiresNamespaces: true,
     prunes: prune === true,
     policyOf: kustomizationPolicy(spec, skipped),
-    settings: { force, wait },
+    waitsForClaims: wait === true && !all.some(mayMountElsewhere),
+    settings: { force },
     skipped: [...dropped, ...skipped.map((one): Skipped => ['objects that Flux is told not to apply', describeObject(one)])],
   }
 }

@@ -47,6 +47,7 @@ export async function followRelease(object: KubeObject, follower: Follower): Pro
     ...{ manifests: [], charts: [chart], namespace, prunes: true },
     createsNamespace: target !== undefined && valueAt(spec, 'install', 'createNamespace') === true,
     policyOf: (one) => ({ isKept: annotationList(one, 'helm.sh/resource-policy').includes('keep'), ...renderer?.policyOf(one) }),
+    waitsForClaims: settings.commands?.install.wait === true && settings.commands.upgrade.wait,
     identity: { name, namespace, storage, ...(!keepsOnNewChart && { chart: source.name ?? chartName }) },
     trigger: packagedAs && digestOf([packagedAs, allButChart]),
   }

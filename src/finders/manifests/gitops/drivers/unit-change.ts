@@ -76,7 +76,7 @@ async function inputOf(first: Revision, next: Revision | undefined, recorder: Re
 }
 
 const syncOf = ({ content }: Application): Sync | undefined =>
-  content?.policyOf && { policyOf: content.policyOf, isArgo: content.isSynced === true }
+  content?.policyOf && { policyOf: content.policyOf, isArgo: content.isSynced === true, waitsForClaims: content.waitsForClaims }
 
 /**
  * Returns the dependencies of `from` that `to` no longer needs, which stay in the cluster during the upgrade. If the pods still need a
