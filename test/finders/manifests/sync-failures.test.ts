@@ -40,7 +40,8 @@ t.test('an application that stays unbuilt never passes', options, async (t) => {
     outcome: 'inconclusive',
     findings: [{ isInBase: true }],
   })
-  const { findings } = await checkChange(t, broken)
+  const { findings, checked } = await checkChange(t, broken)
+  t.same(checked, [], 'it does not count as checked')
   const accepted = [{ id: findings[0].id, reason: 'later' }]
   t.match(await checkChange(t, broken, undefined, { accepted }), { outcome: 'inconclusive', findings: [{ accepted: 'later' }] })
 })

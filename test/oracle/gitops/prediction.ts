@@ -12,8 +12,8 @@ export interface Prediction {
   readonly objects: readonly string[]
 }
 
-/** An upgrade from the base runs whichever steps are selected. */
-const options = { steps: ['install'], seeds: 1, shrink: false }
+/** The installation and the upgrade from the base run whichever steps are selected. */
+const options = { steps: ['validate'], seeds: 1, shrink: false }
 
 export async function predict(subject: Case, hosting: Hosting): Promise<Prediction> {
   const tree = hosting.treeOf(subject)

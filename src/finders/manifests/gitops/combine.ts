@@ -8,7 +8,7 @@ import { isOpen } from '../report/text.js'
 import { byHarm } from '../rules/catalog.js'
 import type { AcceptedManifestFinding, ManifestApplication, ManifestFinding, ManifestResult } from '../types.js'
 
-/** `result` is present if the application was checked. */
+/** `result` is present if the application was checked, or has a finding that prevents that. */
 export type CheckedApplication = ManifestApplication & { readonly result?: ManifestResult }
 
 export interface Combination {
@@ -59,11 +59,14 @@ export function combine(all: Combination): ManifestResult {
     timelines: merged.timelines,
     applications: all.applications.map(({ result, ...one }) => ({
       ...one,
-      ...(result && { checked: result.checked }),
+      ...(wasRehearsed(result) && { checked: result.checked }),
       ...(reopened.includes(one.name) && { status: 'failed' as const }),
     })),
   }
 }
+
+/** An application that cannot be built has a result with its finding, and no run. */
+const wasRehearsed = (result: ManifestResult | undefined): result is ManifestResult => Boolean(result?.seeds.length)
 
 const withoutAcceptance = ({ accepted: _, ...finding }: ManifestFinding): ManifestFinding => finding
 
@@ -92,7 +95,7 @@ function distinct(findings: readonly ManifestFinding[]): ManifestFinding[] {
 function obligationsOf({ applications, base }: Combination): Obligation[] {
   const withStatus = (...statuses: ManifestApplication['status'][]): CheckedApplication[] =>
     applications.filter(({ status }) => statuses.includes(status))
-  const checked = applications.filter(({ result }) => result)
+  const checked = applications.filter(({ result }) => wasRehearsed(result))
   const pods = checked.flatMap(({ result }) => result?.workloads ?? []).length
   const unchanged = withStatus('unchanged').length
   const compared =
