@@ -2,12 +2,12 @@
 import { basename, dirname, posix } from 'node:path'
 import { kustomizationNames } from '../../../../cluster/threads/handle/drivers/kustomize.js'
 import { type Place, SyncFailure } from '../fields.js'
-import type { Build } from './kustomize.js'
+import type { Repository } from './repository.js'
 import type { Staging } from './workspace.js'
 
 const isKustomization = (file: string): boolean => kustomizationNames.includes(basename(file))
 
-export function placeOfFailure(output: string, staging: Staging, { repository, folder }: Build): Place | undefined {
+export function placeOfFailure(output: string, staging: Staging, repository: Repository, folder: string): Place | undefined {
   const files = [...staging.files.values()].flatMap(({ origin }) => origin ?? [])
   const mentionOf = (file: string): number => output.lastIndexOf(isKustomization(file) ? repository.nameOf(dirname(file)) : basename(file))
   // kustomize wraps the innermost error in those of the kustomizations that lead to it.

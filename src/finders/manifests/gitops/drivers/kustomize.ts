@@ -43,7 +43,7 @@ export async function kustomize(build: Build, tools: Tools): Promise<Manifest[]>
     if (!(error instanceof SyncFailure)) throw error
     // kustomize's exit code does not tell a failed download from a mistake.
     if (copy.downloads) throw cannotFollow(error.message)
-    throw new SyncFailure(error.message, placeOfFailure(error.message, copy.staging, build))
+    throw new SyncFailure(error.message, placeOfFailure(error.message, copy.staging, build.repository, build.folder))
   })
 }
 
