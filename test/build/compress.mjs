@@ -1,6 +1,6 @@
 /** Compresses the files of a package that Troupe reads itself, without Node's loaders. */
 import { readFileSync, rmSync } from 'node:fs'
-import { gzipSync } from 'node:zlib'
+import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import { simulator } from './programs.mjs'
 import { existing, filesIn, outputOf, write } from './project.mjs'
 
@@ -13,7 +13,10 @@ const isLoadedOnce = (file) => file === outputOf(simulator, '.cjs') || (/^dist\/
 
 export function compressFiles() {
   for (const file of filesIn('dist').filter((one) => isAsset(one) || isCodeCache(one) || isLoadedOnce(one))) {
-    write(`${file}.gz`, gzipSync(readFileSync(file), { level: 9 }))
+    const bytes = readFileSync(file)
+    // Brotli is smaller, and gzip is quicker to read when a cluster starts.
+    if (isAsset(file)) write(`${file}.br`, brotliCompressSync(bytes, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } }))
+    else write(`${file}.gz`, gzipSync(bytes, { level: 9 }))
     rmSync(file)
   }
 }

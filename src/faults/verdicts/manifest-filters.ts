@@ -109,7 +109,7 @@ export const manifestFilters = {
   },
   'made-elsewhere': {
     hides: 'missing objects',
-    objects: 'Namespaces, ServiceAccounts, Secrets, ConfigMaps, claims and classes that the input refers to',
+    objects: 'Namespaces, ServiceAccounts, Secrets, ConfigMaps, claims, classes and objects of Flux or Argo CD that the input refers to',
     when: 'Unless the reference looks like a mistake',
     why: 'They are often created separately',
   },

@@ -1,23 +1,16 @@
 /** Compares a classification with upstream's CRDs and source. */
-import { existsSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { parseYamlDocuments } from '../../../src/kubernetes/api/codec/yaml.js'
-
-/** A folder with checkouts of Flux's controllers and of Argo CD. */
-export const upstreamSource = process.env.TROUPE_GITOPS_SOURCE ?? ''
-
-export const needsSource = (checkout) => ({
-  skip: !(upstreamSource && existsSync(join(upstreamSource, checkout))) && `TROUPE_GITOPS_SOURCE has no ${checkout}`,
-})
+import { sourcePath } from '../../oracle/gitops/upstream.js'
 
 function leavesOf(schema, path) {
   if (schema.items) return leavesOf(schema.items, path)
   return schema.properties ? Object.entries(schema.properties).flatMap(([key, one]) => leavesOf(one, `${path}.${key}`)) : [path]
 }
 
-/** The paths of the fields without subfields, in the spec of a CRD's storage version. `file` is relative to `upstreamSource`. */
+/** The paths of the fields without subfields, in the spec of a CRD's storage version. `file` is relative to TROUPE_GITOPS_SOURCE. */
 export function fieldsOfCrd(file) {
-  const { spec } = parseYamlDocuments(readFileSync(join(upstreamSource, file), 'utf8')).find(({ value }) => value?.spec).value
+  const { spec } = parseYamlDocuments(readFileSync(sourcePath(file), 'utf8')).find(({ value }) => value?.spec).value
   return leavesOf(spec.versions.find(({ storage }) => storage).schema.openAPIV3Schema.properties.spec, 'spec')
 }
 

@@ -2,7 +2,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { promisify } from 'node:util'
-import { gunzip } from 'node:zlib'
+import { brotliDecompress } from 'node:zlib'
 
 export interface Asset {
   readonly type: string
@@ -17,11 +17,11 @@ export const assetTypes: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 }
 
-/** A package has the larger files compressed, as NAME.gz. */
+/** A package has the larger files compressed, as NAME.br. */
 export async function readAssetFolder(folder: URL): Promise<[name: string, body: Buffer][]> {
   const read = async (name: string): Promise<[string, Buffer]> => {
     const bytes = await readFile(new URL(name, folder))
-    return name.endsWith('.gz') ? [name.slice(0, -'.gz'.length), await promisify(gunzip)(bytes)] : [name, bytes]
+    return name.endsWith('.br') ? [name.slice(0, -'.br'.length), await promisify(brotliDecompress)(bytes)] : [name, bytes]
   }
   return Promise.all((await readdir(folder)).map(read))
 }

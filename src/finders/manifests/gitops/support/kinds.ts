@@ -7,7 +7,7 @@ import type { Classification } from './classification.js'
 import { fluxKinds } from './flux.js'
 
 /** Keyed as by groupKindOf(). */
-export const classifiedKinds: Readonly<Record<string, Classification>> = { ...argoKinds, ...fluxKinds }
+const classifiedKinds: Readonly<Record<string, Classification>> = { ...argoKinds, ...fluxKinds }
 
 /** Names the fields of the object's spec that are unsupported or unknown. */
 export const unsupportedFieldsOf = (object: KubeObject): string[] =>
