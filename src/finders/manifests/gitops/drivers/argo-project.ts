@@ -1,11 +1,11 @@
 /** Checks an Argo CD Application against its AppProject. */
 import picomatch from 'picomatch'
-import { describeObject } from '../../../faults/verdicts/invariants/cluster-state.js'
-import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
-import { groupOf, valueAt } from '../objects.js'
-import { scopesOf } from '../own-objects.js'
-import type { Manifest } from '../types.js'
-import { type Fields, listAt, SyncFailure, textAt, textsAt } from './fields.js'
+import { describeObject } from '../../../../faults/verdicts/invariants/cluster-state.js'
+import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
+import { groupOf, valueAt } from '../../objects.js'
+import { scopesOf } from '../../own-objects.js'
+import type { Manifest } from '../../types.js'
+import { type Fields, listAt, SyncFailure, textAt, textsAt } from '../fields.js'
 
 /** `*` matches a slash too, unless `hasFolders` is set. */
 function matches(pattern: string | undefined, text: string, hasFolders = false): boolean {
