@@ -94,6 +94,13 @@ const release = (spec = {}) => ({ 'apps/web.yaml': helmRelease('web', { chart: '
 const chart = (spec = {}) => ({ ...release(spec), ...metadata('1.0.0'), 'chart/templates/a.yaml': configMap('a', {}) })
 const template = (content) => ({ ...metadata('1.1.0'), 'chart/templates/b.yaml': content })
 
+t.test('a chart that Helm cannot render is a finding, unless the template reads the cluster', async (t) => {
+  const broken = await check(t, chart(), template('\n{{ required "c is required" .Values.c }}'))
+  t.match(broken, { ...failure(/c is required/), location: { file: /chart.templates.b\.yaml$/, line: 2 } })
+  const reading = template('{{ required "the Secret is missing" (lookup "v1" "Secret" "shop" "token").data }}')
+  t.equal((await check(t, chart(), reading)).outcome, 'inconclusive')
+})
+
 t.test('an upgrade treats CRDs as upgrade.crds says', async (t) => {
   function widgets(spec) {
     const properties = Object.fromEntries(Object.keys(spec).map((name) => [name, { type: 'integer' }]))

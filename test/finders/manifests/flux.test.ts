@@ -51,6 +51,11 @@ t.test('a range of versions selects the latest tag of another repository', async
   t.match(await at({ semver: '>=3.0.0' }), { problem: /has no tag in the range >=3.0.0/ })
 })
 
+t.test('a source of the same name in another namespace is not assumed', async (t) => {
+  const sourceRef = { kind: 'GitRepository', name: 'fleet', namespace: 'shop' }
+  t.match(await apps(t, named('apps/a'), { sourceRef }, [source({}, 'fleet')]), { problem: /Did you mean flux-system\/fleet/ })
+})
+
 t.test('variables', async (t) => {
   const labelled = { ...configMap('a', {}), metadata: { name: 'a', labels: { [`${variable('DOMAIN')}/team`]: 'shop' } } }
   const inKey = await apps(t, { 'apps/a.yaml': labelled }, { postBuild: { substitute: { DOMAIN: 'example.com' } } })

@@ -76,12 +76,13 @@ function revisionOf(source: KubeObject | undefined): string {
 
 /**
  * Assumes that a missing GitRepository is the checked repository, because it is usually created together with the cluster. Throws if the
- * name looks like a misspelling of a known GitRepository.
+ * name is that of a GitRepository in another namespace, or looks like a misspelling of one.
  */
 function assumeOwn(namespace: string, name: string, { application, list }: Follower): void {
-  const known = ['flux-system', ...list('GitRepository').map(({ metadata }) => metadata.name)]
-  const meant = known.find((one) => one !== name && isMisspelling(name, one))
-  if (meant) throw new SyncFailure(`the repository has no GitRepository ${namespace}/${name}. Did you mean ${meant}?`)
+  const known = [...list('GitRepository').map(({ metadata }) => metadata), { namespace: 'flux-system', name: 'flux-system' }]
+  const meant = known.find((one) => isMisspelling(name, one.name))
+  if (meant)
+    throw new SyncFailure(`the repository has no GitRepository ${namespace}/${name}. Did you mean ${meant.namespace}/${meant.name}?`)
   application.assumed.assume('own-source', 'These sources have the checked files', `GitRepository ${namespace}/${name}`)
 }
 

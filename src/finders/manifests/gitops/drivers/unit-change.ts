@@ -2,6 +2,8 @@
  * Turns an application's unit (its rendered objects and dependencies, see unit.ts), in one or two revisions, into the inputs of its checks.
  */
 
+import { readFileSync } from 'node:fs'
+import type { HelmRelease } from '../../../../cluster/threads/handle/drivers/helm.js'
 import { some } from '../../../../faults/verdicts/report/parts.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import { type CheckInput, decrypted } from '../../check.js'
@@ -16,6 +18,7 @@ import type { Change } from '../change.js'
 import { permitsRequests } from '../dependencies.js'
 import { fieldsAt, textAt } from '../fields.js'
 import { type Application, guessesOf } from './application.js'
+import { asSyncFailure } from './tools.js'
 import type { Unit } from './unit.js'
 
 export interface Revision {
@@ -72,7 +75,15 @@ async function inputOf(first: Revision, next: Revision | undefined, recorder: Re
   const install = { ...from.release, installed: installed(manifests) }
   const upgrade = to?.release && { ...to.release, isUpgrade: true, installed: installed([...manifests, ...(upgradeTo ?? [])]) }
   const recordChart = await recorder.loadRecorder()
-  return { ...input, recording: await recordChart(install, upgrade, recorder.kubernetesVersion, recorder.steps) }
+  const recording = recordChart(install, upgrade, recorder.kubernetesVersion, recorder.steps)
+  return { ...input, recording: await recording.catch((error: unknown) => Promise.reject(asChartFailure(error, upgrade ?? install))) }
+}
+
+/** A template that reads the cluster may fail only because the check's cluster lacks what is made elsewhere. */
+function asChartFailure(error: unknown, release: HelmRelease): unknown {
+  const failure = asSyncFailure(error, release)
+  const file = textAt(failure, 'place', 'file')
+  return file && /\blookup\b|\.APIVersions\b/.test(readFileSync(file, 'utf8')) ? error : failure
 }
 
 const syncOf = ({ content }: Application): Sync | undefined =>

@@ -65,7 +65,7 @@ export async function deploy(cluster: Cluster, operation: Operation, installatio
   const run = await runRecorded(cluster, installation ? 'upgrade' : 'install', operation)
   const { error, recorder } = run
   const isUnusable = installation ? !run.hasReadChart : !recorder.hasRevision && unknownKindsIn(error ?? '').length === 0
-  if (error !== undefined && !template && isUnusable) throw cannotRender(release, error)
+  if (error !== undefined && !template && isUnusable) throw cannotRender(release, error, 'InvalidManifest', { output: error })
   const objects = withStored(template ?? [], recorder.hasRevision ? await readStored(cluster, operation) : [], release.namespace)
   if (error === undefined && objects.length === 0) throw emptyChart(release.chart)
   return outcomeOf(release, run, objects, installation?.rendered ?? [])
