@@ -53,10 +53,11 @@ export async function compareCases(tool: Tool, names: readonly string[], setting
 
 async function compareOne(subject: Case, verdict: Verdict | Error, hosting: Hosting): Promise<Omit<Comparison, 'name'>> {
   if (verdict instanceof Error) return { grade: 'no verdict', detail: verdict.message }
-  const prediction = await predict(subject, hosting).catch(
-    (error): Prediction => ({ outcome: 'inconclusive', detail: `the check threw: ${error.message}`, objects: [] }),
-  )
-  return gradeOf(verdict, prediction, subject.isUnsupported)
+  try {
+    return gradeOf(verdict, await predict(subject, hosting), subject.isUnsupported)
+  } catch (error) {
+    return { grade: 'inconclusive', detail: `the check threw: ${error.message}` }
+  }
 }
 
 /** A pass with other objects than the cluster has is a false pass. */

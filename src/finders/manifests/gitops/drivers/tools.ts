@@ -54,7 +54,7 @@ export class Tools {
 }
 
 /** If Helm has refused the chart, returns that failure at the innermost template that Helm names. */
-function asSyncFailure(error: unknown, { chart }: HelmRelease): unknown {
+export function asSyncFailure(error: unknown, { chart }: HelmRelease): unknown {
   const output = textAt(error, 'details', 'output')
   if (output === undefined) return error
   const mentions = [...output.matchAll(/([^\s("]+\/templates\/[^\s:)"]+)(?::(\d+))?/g)]
