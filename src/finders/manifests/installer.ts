@@ -1,6 +1,7 @@
 /** A client for objects of any kind. Where the API server refuses a write, it returns a Refusal for the caller to report. */
 
 import { defined } from '../../base/assert.js'
+import { type Clock, sleep } from '../../base/clock.js'
 import { getOwn } from '../../base/records.js'
 import { mergePatchOf } from '../../faults/verdicts/merge-patch.js'
 import { apiVersionOf, type KubeObject } from '../../kubernetes/api/meta/object.js'
@@ -19,17 +20,23 @@ import type { Release } from './rehearsal-spec.js'
 /** Cluster-scoped kinds that Kubernetes no longer serves, so that discovery does not give their scope. */
 const removedClusterKinds = ['policy/PodSecurityPolicy', 'extensions/PodSecurityPolicy']
 
+/** A claim is gone only when a controller has seen that no pod uses it. */
+const deletionMs = 5_000
+const pollMs = 100
+
 export class Installer {
   /** Those of the release that is being written. */
   writeModes: Release['writeModes']
   readonly #client: Client
   readonly #kubectl: KubectlWrites
+  readonly #clock: Clock
   #types: readonly ResourceType[] = []
   #builtInGroups: ReadonlySet<string> | undefined
   #builtIn: readonly KindRef[] | undefined
 
   /** `strictClient` has the server refuse unknown fields, as server-side apply always does. */
-  constructor(client: Client, strictClient: Client) {
+  constructor(client: Client, strictClient: Client, clock: Clock) {
+    this.#clock = clock
     this.#client = client
     this.#kubectl = new KubectlWrites(strictClient)
   }
@@ -68,7 +75,25 @@ export class Installer {
   }
 
   /** Writes with the object's verb. Server-side apply takes over conflicting fields, as it does in Argo CD and Flux. */
-  async apply(given: KubeObject, dryRun = false): Promise<Refusal | undefined> {
+  async apply(object: KubeObject, dryRun = false): Promise<Refusal | undefined> {
+    const refusal = await this.#applyOnce(object, dryRun)
+    const mayRecreate = refusal?.isInvalid && !dryRun && this.modeOf(object).isRecreated
+    return mayRecreate && (await this.#deleteAndWait(object)) ? this.#applyOnce(object, false) : refusal
+  }
+
+  /** Resolves with whether the object existed, and is gone. */
+  async #deleteAndWait(object: KubeObject): Promise<boolean> {
+    const exists = async (): Promise<boolean> => Boolean(await this.get(this.scoped(object)).catch(ignoreNotFound))
+    if (!(await exists())) return false
+    await this.delete(object)
+    for (let waitedMs = 0; await exists(); waitedMs += pollMs) {
+      if (waitedMs >= deletionMs) return false
+      await sleep(this.#clock, pollMs)
+    }
+    return true
+  }
+
+  async #applyOnce(given: KubeObject, dryRun: boolean): Promise<Refusal | undefined> {
     const type = this.typeOf(given)
     const object = this.scoped(given)
     if (!type) return unknownKind(object)

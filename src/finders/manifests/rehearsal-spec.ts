@@ -49,7 +49,7 @@ export interface Release {
   /** The Helm version that the actions were recorded from, such as 'Helm 4.2.0'. Undefined for plain manifests. */
   readonly helm: string | undefined
   readonly actions: readonly Action[]
-  /** How the objects are written, by identityOf(), where that is not with server-side apply. */
+  /** How the objects are written, by identityOf(), where that is not a plain server-side apply. */
   readonly writeModes?: Readonly<Record<string, WriteMode>> | undefined
   /** True if Helm is always run with --wait, and false if it never is. Undefined if the release must work both ways. */
   readonly wait?: boolean | undefined

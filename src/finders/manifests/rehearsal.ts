@@ -105,7 +105,7 @@ export class Rehearsal {
     this.ledger = new Ledger(sim, this.pods)
     const transport = createActorTransport(sim.context)
     const strictClient = createClient({ transport, clock: sim.context.clock, userAgent: 'argocd-controller', fieldValidation: 'Strict' })
-    this.installer = new Installer(sim.client, strictClient)
+    this.installer = new Installer(sim.client, strictClient, sim.context.clock)
     this.disks = new Disks(this, () => this.ledger.now())
     this.rest = new Rest({
       sim,

@@ -53,6 +53,12 @@ t.test('objects are applied on the client side, unless an option says otherwise'
 t.test('only an annotation forces a refused change', options, async (t) => {
   t.same(await rulesOf(t, ['Force=true', 'Replace=true'], web(), web({ app: 'other' })), ['upgrade-refused'])
   t.same(await rulesOf(t, [], web(), withOption(web({ app: 'other' }), 'Force=true')), [])
+  const forced = withOption(web({ app: 'other' }), 'Force=true')
+  const service = object('v1', 'Service', 'web', undefined, { spec: { selector: { app: 'other' }, ports: [{ port: 80 }] } })
+  const { timelines } = await checkChange(t, { ...declared(), 'web/a.yaml': web() }, { 'web/a.yaml': [forced, service] })
+  t.equal(timelines.at(-1).pods.length, 2, 'the upgrade goes on with the new Deployment')
+  const mounted = (className) => [withOption(claim('data', { storageClassName: className }), 'Force=true'), web(mounting)]
+  t.ok((await rulesOf(t, [], mounted('slow'), mounted('fast'))).includes('upgrade-refused'), 'a claim that is in use cannot be deleted')
   const replaced = withOption(web({ app: 'other' }), 'Force=true,Replace=true')
   t.same(await rulesOf(t, ['ServerSideApply=true'], web(), replaced), ['upgrade-refused'], 'the comparison on the server fails first')
   const ignoring = declared([], { ignoreDifferences: [{ kind: 'Deployment', jsonPointers: ['/spec/selector'] }] })
@@ -69,7 +75,10 @@ t.test("only Argo CD's own option keeps an object from pruning", options, async 
   const objectsWith = async (files) =>
     (await checkChange(t, { ...declared(), 'web/a.yaml': old }, { ...files, 'web/a.yaml': stays })).objects
   t.same(await objectsWith({}), ['ConfigMap shop/kept', 'ConfigMap shop/stays'])
-  t.equal((await objectsWith(declared(['Prune=false']))).length, 3)
+  const keeping = declared(['Prune=false'])
+  t.equal((await checkChange(t, { ...keeping, 'web/a.yaml': old }, { 'web/a.yaml': stays })).objects.length, 3)
+  const atOnce = await checkChange(t, { ...declared(), 'web/a.yaml': old }, { ...keeping, 'web/a.yaml': stays })
+  t.match(atOnce, { outcome: 'inconclusive', said: 'ConfigMap shop/helm may be pruned before' })
 })
 
 t.test('a wave that is not the last must become healthy', options, async (t) => {

@@ -75,7 +75,7 @@ t.test('skipping the validation of built-in status writes stores the same object
     const objects = []
     const { message } = await simulate({ seed, turn: nextTurn, isLean: true, replicas: 1, apiServer: { trustsOwnStatus } }, async (sim) => {
       observeObjects(sim, ({ object }) => objects.push(object))
-      const installer = new Installer(sim.client, sim.client)
+      const installer = new Installer(sim.client, sim.client, sim.context.clock)
       await installer.discover()
       for (const version of ['1', '2']) {
         const more = { replicas: 2, annotations: { version, decoy: ',"status":{' } }

@@ -18,8 +18,6 @@ export interface Change {
    * and in a check without a base revision.
    */
   readonly base?: { previous(): Promise<CheckInput>; readonly upgrade: (() => Promise<CheckInput>) | undefined } | undefined
-  /** Whether Flux or Argo CD deletes and recreates the finding's object if an update of it is refused. */
-  isRecreated?(finding: ManifestFinding): boolean
   /** Returns an explanation if the finding may be caused by a value that the check had to guess. */
   doubtOf?(finding: ManifestFinding): string | undefined
 }
@@ -46,7 +44,7 @@ const isSame = (a: ManifestFinding, b: ManifestFinding): boolean => a.id === b.i
  * Checks the current revision and the upgrade to it. In an inconclusive result, the first line of `notChecked` is the reason. Rejects if
  * the current revision cannot be checked.
  */
-export async function checkChange({ current, base, doubtOf, isRecreated }: Change, check: Check): Promise<ManifestResult> {
+export async function checkChange({ current, base, doubtOf }: Change, check: Check): Promise<ManifestResult> {
   const checked = async (load: () => Promise<CheckInput>): Promise<Checked> => {
     const input = await load()
     const result = await check(input)
@@ -68,7 +66,7 @@ export async function checkChange({ current, base, doubtOf, isRecreated }: Chang
   const isInvalid = (finding: ManifestFinding): boolean =>
     now.result.findings.some((one) => `upgrade-${ruleAndObjectId(one)}` === ruleAndObjectId(finding) && one.field === finding.field)
   const isOfUpgrade = (finding: ManifestFinding): boolean =>
-    !(finding.rule === 'upgrade-refused' && (isRecreated?.(finding) || isInvalid(finding))) &&
+    !(finding.rule === 'upgrade-refused' && isInvalid(finding)) &&
     !wasThere(finding) &&
     !now.result.findings.some((one) => isSame(one, finding))
   const runs = withRunsOf([

@@ -97,8 +97,8 @@ function planOf(
 
 function writeModesOf(entries: readonly Entry[], { policyOf }: Sync): Release['writeModes'] {
   const modes = objectsOf(entries.filter(({ manifest }) => !existsAlready(manifest))).flatMap((object) => {
-    const { verb = 'apply', isDiffedOnServer } = policyOf(object)
-    return verb === 'apply' ? [] : [[identityOf(object), { verb, isDiffedOnServer }]]
+    const { verb = 'apply', isDiffedOnServer, isRecreated } = policyOf(object)
+    return verb === 'apply' && !isRecreated ? [] : [[identityOf(object), { verb, isDiffedOnServer, isRecreated }]]
   })
   return Object.fromEntries(modes)
 }

@@ -9,6 +9,8 @@ export interface WriteMode {
   readonly verb?: WriteVerb
   /** Whether Argo CD compares it by a dry run of server-side apply, which must then succeed too. */
   readonly isDiffedOnServer?: boolean
+  /** It is deleted and created again if the API server refuses a change to it. */
+  readonly isRecreated?: boolean
 }
 
 export interface SyncPolicy extends WriteMode {
@@ -20,8 +22,6 @@ export interface SyncPolicy extends WriteMode {
   readonly mayIgnoreChanges?: boolean
   /** It is created if it is missing, and never updated. */
   readonly isCreatedOnce?: boolean
-  /** It is deleted and created again if the API server refuses a change to it. */
-  readonly isRecreated?: boolean
   /** Its annotations and labels that the check does not model. */
   readonly unsupported?: readonly string[]
 }

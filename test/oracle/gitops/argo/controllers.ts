@@ -54,8 +54,6 @@ export async function start(testbed: Testbed): Promise<void> {
   run('argocd-repo-server', [
     redis,
     '--disable-tls',
-    '--revision-cache-expiration=1ms',
-    '--revision-cache-lock-timeout=0',
     '--client-ca-path=',
     '--address=127.0.0.1',
     `--port=${repoPort}`,
@@ -99,12 +97,14 @@ async function until(what: string, read) {
  * healthy, and differs from the commit only by objects that it may not prune.
  */
 export async function sync(testbed: Testbed, subject: Case, commit: string, isFirst: boolean): Promise<SyncResult> {
-  const objects = [(isFirst ? subject.base : subject.next)[argoFile]].flat()
+  const objects = structuredClone([(isFirst ? subject.base : subject.next)[argoFile]].flat())
+  const set = objects.find(({ kind }) => kind === 'ApplicationSet')
+  // In the same write as the new spec, so that the controller never combines that with the commit that it has cached.
+  if (set) set.metadata.annotations = { [setRefresh]: 'true' }
   const refusal = await testbed.cluster.apply(objects).then(
     () => undefined,
     ({ message }) => message,
   )
-  const set = objects.find(({ kind }) => kind === 'ApplicationSet')
   const failure = refusal ?? (set && (await failureOfSet(testbed, `${root}/applicationsets/${set.metadata.name}`)))
   if (failure) return { succeeded: false, detail: failure }
   const names = await until('a deleted Application', async () => {
@@ -121,7 +121,6 @@ const annotate = (testbed: Testbed, path: string, key: string, value: string) =>
 
 async function failureOfSet(testbed: Testbed, path: string): Promise<string | undefined> {
   const errorOf = ({ status }) => status?.conditions?.find(({ type, status }) => type === 'ErrorOccurred' && status === 'True')?.message
-  await annotate(testbed, path, setRefresh, 'true')
   const set = await until(path, async () => {
     const one = await testbed.request('GET', path)
     return (errorOf(one) || !one.metadata.annotations?.[setRefresh]) && one

@@ -129,6 +129,7 @@ export const objectChanges = {
     after: removeSpare,
   },
   'kept-by-application': {
+    isUnsupported: true,
     after(draft) {
       optionsOf(draft).push('Prune=false')
       removeSpare(draft)

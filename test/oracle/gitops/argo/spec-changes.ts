@@ -50,6 +50,7 @@ export const specChanges = {
     },
   },
   'start-pruning': {
+    isUnsupported: true,
     after({ spec, objects }, random) {
       spec.syncPolicy.automated = { prune: random.below(2) === 0, selfHeal: false, allowEmpty: true }
       delete objects.spare
@@ -110,6 +111,7 @@ export const specChanges = {
     },
   },
   'set-patch': {
+    isUnsupported: true,
     before: (draft) => asSet(draft, true),
     after({ set, objects }) {
       set.templatePatch = 'spec: {syncPolicy: {automated: {prune: {{ eq .stage "b" }} }}}'

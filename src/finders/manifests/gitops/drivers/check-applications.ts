@@ -19,7 +19,7 @@ import type { Locations } from './locations.js'
 import { absentNamespaces } from './namespaces.js'
 import { pairRevisions } from './pairs.js'
 import type { Tools } from './tools.js'
-import { failedVerdict, movedSourceVerdict, unsupportedVerdict } from './unchecked.js'
+import { failedVerdict, movedSourceVerdict, racyPruningVerdict, unsupportedVerdict } from './unchecked.js'
 import { Units } from './unit.js'
 import { changeOf, type Recorder } from './unit-change.js'
 
@@ -118,6 +118,8 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
       for (const { object } of unit.dependencies) lent.add(`${object.kind}/${object.metadata.namespace}/${object.metadata.name}`)
       const earlier = old?.content && oldUnits && { application: old, unit: () => oldUnits.of(old) }
       const base = previous && { discovery: previous, unit: await earlier?.unit().catch(ignoreInput) }
+      const racy = old && base?.unit && racyPruningVerdict(one, unit, old, base.unit)
+      if (racy) return [{ ...head, ...racy }]
       const absent = one.declaration && absentNamespaces(one, { discovery: current, unit }, base)
       const change = await changeOf({ application: one, unit: async () => unit, absentNamespaces: absent }, earlier, settings)
       const result = await checkChange(

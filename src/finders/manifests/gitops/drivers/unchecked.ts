@@ -2,10 +2,12 @@
 import { formatPath } from '../../../../base/schema.js'
 import { describeObject } from '../../../../faults/verdicts/invariants/cluster-state.js'
 import { some } from '../../../../faults/verdicts/report/parts.js'
+import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
+import { isHook } from '../../../../kubernetes/api/meta/release-hooks.js'
 import { Acceptance, entriesFor } from '../../accepted.js'
 import { causeDigest, findingId, wordsOf } from '../../finding-id.js'
 import { deployerOf } from '../../input/gitops.js'
-import { referenceOf } from '../../objects.js'
+import { identityOf, referenceOf } from '../../objects.js'
 import type { AcceptedManifestFinding, ManifestFinding } from '../../types.js'
 import type { CheckedApplication } from '../combine.js'
 import type { SyncFailure } from '../fields.js'
@@ -33,6 +35,23 @@ export function movedSourceVerdict(now: Application, before: Application): Verdi
   return moved === undefined
     ? undefined
     : { status: 'inconclusive', reason: `its source is now ${moved}, and the check has only your files` }
+}
+
+/**
+ * Flux and Argo CD can sync a commit before its new options have reached the application. So it is left to chance whether an object
+ * survives a change that both removes it and turns its pruning off.
+ */
+export function racyPruningVerdict(now: Application, unit: Unit, before: Application, oldUnit: Unit): Verdict | undefined {
+  // Helm keeps an object only by its own annotation, and a downloaded chart changes together with the options.
+  if (before.content?.charts?.length) return undefined
+  const prunes = ({ content }: Application, object: KubeObject): boolean => content?.prunes === true && !content.policyOf?.(object).isKept
+  const present = new Set(unit.objects.map(identityOf))
+  const racy = oldUnit.objects.filter((one) => !present.has(identityOf(one)) && !isHook(one) && prunes(before, one) && !prunes(now, one))
+  if (racy.length === 0) return undefined
+  return {
+    status: 'inconclusive',
+    reason: `${some(racy.map(describeObject))} may be pruned before the new options apply. Change those in an earlier commit`,
+  }
 }
 
 export interface Failed {

@@ -44,7 +44,6 @@ export async function changeOf(now: Revision, before: Revision | undefined, reco
       previous: () => inputOf(before, undefined, recorder),
       upgrade: isReplaced ? undefined : () => inputOf(before, now, recorder),
     },
-    isRecreated: (finding) => isRecreated(finding, now.application, unit),
     doubtOf: (finding) => doubtOf(finding, now.application, unit),
   }
 }
@@ -139,11 +138,6 @@ function remarksOf({ assumed, guesses, unknownValues, content }: Application): C
 
 const objectOf = ({ object }: ManifestFinding, { objects }: Unit): KubeObject | undefined =>
   objects.find((one) => isManifestOf(one, { kind: object.kind, metadata: object }, 'default'))
-
-function isRecreated(finding: ManifestFinding, { content }: Application, unit: Unit): boolean {
-  const object = objectOf(finding, unit)
-  return object !== undefined && content?.policyOf?.(object).isRecreated === true
-}
 
 /** Returns an explanation if the API server or Helm may have refused the object only because of a guessed or missing value. */
 function doubtOf(finding: ManifestFinding, application: Application, unit: Unit): string | undefined {
