@@ -2,7 +2,7 @@
 import t from 'tap'
 import { checkManifests } from '../../../src/library/sim.js'
 import { changeSelector, deployment } from '../../oracle/gitops/flux/draft.js'
-import { configMap, git, helmRelease, kustomization, object, repository, write } from './gitops-samples.js'
+import { configMap, git, helmRelease, kustomization, object, repository, repoURL, write } from './gitops-samples.js'
 
 t.setTimeout(900_000)
 
@@ -45,6 +45,13 @@ t.test('a build that Flux refuses is a finding', async (t) => {
 t.test('an invalid Flux object is a finding, and an unsupported one is inconclusive', async (t) => {
   t.match(await check(t, {}, apps({ interval: '1d' })), failure(/spec.interval must be a duration/))
   t.match(await check(t, {}, apps({ prune: undefined })), failure(/spec.prune is required/))
+  const source = (url) => ({
+    'cluster/source.yaml': object('source.toolkit.fluxcd.io/v1', 'GitRepository', 'fleet', 'flux-system', {
+      spec: { interval: '1m', url },
+    }),
+  })
+  const own = { ...source(repoURL), ...apps({ sourceRef: { kind: 'GitRepository', name: 'fleet' } }) }
+  t.match(await check(t, own, source('127.0.0.1/fork/fleet.git')), failure(/spec.url must be/))
   const reasonOf = async (change) => (await check(t, {}, change)).applications.find(({ status }) => status === 'inconclusive')?.reason
   t.match(await reasonOf(apps({ suspend: true })), 'spec.suspend')
   t.match(await reasonOf(apps({ targetNamespce: 'shop' })), 'spec.targetNamespce (unknown)')

@@ -24,6 +24,7 @@ t.test('the artifact of a source', async (t) => {
   const overriding = source({ ignore: '!b.yaml' })
   t.strictSame(namesOf(await apps(t, { ...files, 'apps/.sourceignore': 'prod/' }, {}, [overriding])), ['a', 'b'], 'spec.ignore is last')
   t.strictSame(namesOf(await apps(t, files, {}, [source({ sparseCheckout: ['apps/prod'] })])), ['b', 'c'])
+  t.match(await apps(t, files, {}, [source({ sparseCheckout: ['apps', 'absent'] })]), { problem: /"absent" does not exist/ })
   const listed = { ...files, 'apps/kustomization.yaml': { resources: ['a.yaml'] }, '.sourceignore': 'a.yaml' }
   t.match(await apps(t, listed), { problem: /"apps\/a.yaml" is not in the source's artifact/ })
   const hidden = { ...files, 'apps/cloudbuild.yaml': configMap('d', {}) }

@@ -36,7 +36,7 @@ export async function artifactOf(repository: Repository, source: unknown, { appl
   const { root } = repository
   const written = await tools.workspace.once(['sourceignore', root], async () => writtenPatterns(new Repository(root)))
   const own = [...written, ...patternsIn(root, textAt(source, 'spec', 'ignore'))]
-  const sparse = textsAt(source, 'spec', 'sparseCheckout').map((folder) => join(root, folder))
+  const sparse = textsAt(source, 'spec', 'sparseCheckout').map((folder) => repository.require(join(root, folder)))
   return new Artifact(root, application.files, own.length > 0 ? own : patternsIn(root, defaults), sparse.length > 0 ? sparse : [root])
 }
 

@@ -31,6 +31,8 @@ const assumedSources = ({ assumed }: Application): string[] =>
 
 /** The checked files cannot stand for both the old and the new source, as when a change names another tag. */
 export function movedSourceVerdict(now: Application, before: Application): Verdict | undefined {
+  // A failure that did not end the build and is in no file, such as an invalid source, does not depend on the source's files.
+  if (now.content && now.failure && 'field' in now.failure.place) return undefined
   const moved = assumedSources(now).find((source) => !assumedSources(before).includes(source))
   return moved === undefined
     ? undefined
