@@ -25,7 +25,7 @@ t.test("a mistake in the repository's own files is a finding at its line", optio
       'shared/kustomization.yaml': 'resources: [b.yaml]\npatches:\n  - target: {kind: ConfigMap}\n    path: none.yaml\n',
     },
     'shared/b.yaml:4': { 'shared/b.yaml': 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: b}\ndata: a: b\n' },
-    'cluster/web.yaml:7': { 'cluster/web.yaml': kustomization('web', 'wbe') },
+    'cluster/web.yaml:8': { 'cluster/web.yaml': kustomization('web', 'wbe') },
   }
   for (const [place, change] of Object.entries(changes)) t.same((await checkChange(t, base, change)).found, [`sync-failed ${place}`], place)
   const chart = { 'argo/a.yaml': application('web', { path: 'chart' }), ...echoChart('chart') }
@@ -40,8 +40,8 @@ t.test('an application that stays unbuilt never passes', options, async (t) => {
     outcome: 'inconclusive',
     findings: [{ isInBase: true }],
   })
-  const { findings, checked } = await checkChange(t, broken)
-  t.same(checked, [], 'it does not count as checked')
+  const { findings, applications } = await checkChange(t, broken)
+  t.equal(applications.find(({ status }) => status === 'failed').checked, undefined, 'it does not count as checked')
   const accepted = [{ id: findings[0].id, reason: 'later' }]
   t.match(await checkChange(t, broken, undefined, { accepted }), { outcome: 'inconclusive', findings: [{ accepted: 'later' }] })
 })
