@@ -115,7 +115,11 @@ t.test('a hook that needs a webhook is refused without --wait or an earlier Job 
   )
   const wording = { timeout: 'a minute', instead: 'nothing' }
   const release = { chart: dir, name: 'shop', namespace: 'default', kubeVersion: 'v1.36.0', installed: [], timeoutMs: 120_000, wording }
-  const recordings = await Promise.all([undefined, false, true].map((wait) => recordChart({ ...release, wait }, undefined, '1.36', [])))
+  const commandsWith = (wait) =>
+    Object.fromEntries(['install', 'upgrade', 'rollback', 'uninstall'].map((verb) => [verb, { flags: [], wait }]))
+  const recordings = await Promise.all(
+    [undefined, commandsWith(false), commandsWith(true)].map((commands) => recordChart({ ...release, commands }, undefined, '1.36', [])),
+  )
   const results = []
   for (const recording of recordings) results.push(await rehearse([], { recording, steps: ['install'] }))
   t.same(

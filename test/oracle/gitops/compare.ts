@@ -61,7 +61,7 @@ async function compareOne(subject: Case, verdict: Verdict | Error, hosting: Host
 }
 
 /** A pass with other objects than the cluster has is a false pass. */
-export function gradeOf(verdict: Verdict, { outcome, detail, objects }: Prediction, isUnsupported = false): Omit<Comparison, 'name'> {
+function gradeOf(verdict: Verdict, { outcome, detail, objects }: Prediction, isUnsupported = false): Omit<Comparison, 'name'> {
   const live = verdict.succeeded ? 'the sync succeeds' : `the sync fails: ${verdict.detail}`
   if (outcome === 'inconclusive') return { grade: isUnsupported ? 'unsupported' : 'inconclusive', detail: `${detail}; ${live}` }
   if (outcome === 'failed') return { grade: verdict.succeeded ? 'false finding' : 'agree', detail }

@@ -45,9 +45,14 @@ export async function applicationsOf(set: KubeObject, sources: GeneratorSources)
       applications.push({ ...fields, apiVersion: set.apiVersion, kind: 'Application', metadata } as KubeObject)
     }
   }
+  return applications
+}
+
+/** Throws a SyncFailure. */
+export function requireValidNames(applications: readonly KubeObject[]): void {
   const names = applications.map(({ metadata }) => metadata.name)
   const invalid = names.find((name, i) => names.indexOf(name) < i || isDns1123Subdomain(name).length > 0)
-  if (invalid === undefined) return applications
+  if (invalid === undefined) return
   const problem =
     isDns1123Subdomain(invalid).length > 0 ? `an Application with the invalid name "${invalid}"` : `two Applications named ${invalid}`
   throw new SyncFailure(`it generates ${problem}`, { field: ['spec', 'template', 'metadata', 'name'] })

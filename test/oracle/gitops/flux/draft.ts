@@ -16,7 +16,7 @@ export const syncFile = 'clusters/main/sync.yaml'
 /** Long enough for a busy machine. A case that waits for a pod in vain takes this long. */
 export const timeout = '30s'
 
-export const podSpec = (name: string) => ({ containers: [{ name, image: `${name}:1` }] })
+const podSpec = (name: string) => ({ containers: [{ name, image: `${name}:1` }] })
 
 export const deployment = (name: string, namespace?: string) =>
   object('apps/v1', 'Deployment', name, namespace, {

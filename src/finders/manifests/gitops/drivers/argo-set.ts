@@ -5,7 +5,7 @@ import { exactJson } from '../../../../kubernetes/api/codec/exact-json.js'
 import { parseYamlDocuments } from '../../../../kubernetes/api/codec/yaml.js'
 import { valueAt } from '../../objects.js'
 import type { Manifest } from '../../types.js'
-import { applicationsOf, type GeneratorSources } from '../application-set.js'
+import { applicationsOf, type GeneratorSources, requireValidNames } from '../application-set.js'
 import { cannotFollow, type Fields, SyncFailure, textsAt } from '../fields.js'
 import { dataOf } from '../variables.js'
 import type { Content, Follower } from './application.js'
@@ -46,6 +46,7 @@ export async function followApplicationSet(set: Manifest, follower: Follower): P
   }
   const applications = await applicationsOf(set.object, sources)
   if (applications.length === 0) throw cannotFollow('its generators give no Application')
+  requireValidNames(applications)
   const locate: Manifest['locate'] = (field) => set.locate(['spec', 'template', ...field])
   return { manifests: applications.map((object) => ({ object, locate })), namespace: set.object.metadata.namespace ?? 'argocd' }
 }

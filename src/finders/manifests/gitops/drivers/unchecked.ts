@@ -48,6 +48,8 @@ export function racyPruningVerdict(now: Application, unit: Unit, before: Applica
   if (before.content?.charts?.length) return undefined
   const prunes = ({ content }: Application, object: KubeObject): boolean => content?.prunes === true && !content.policyOf?.(object).isKept
   const present = new Set(unit.objects.map(identityOf))
+  // Flux has no option but `prune`. Its marks on objects arrive with the commit.
+  if (now.content?.prunes && !now.content.isSynced) return undefined
   const racy = oldUnit.objects.filter((one) => !present.has(identityOf(one)) && !isHook(one) && prunes(before, one) && !prunes(now, one))
   if (racy.length === 0) return undefined
   return {
