@@ -28,6 +28,7 @@ export interface Recording {
   readonly failures: readonly HelmFailure[]
   /** True if the tool that deploys the chart always passes --wait, false if it never does, and undefined if it may do either. */
   readonly wait?: boolean | undefined
+  readonly waitsForJobs?: boolean | undefined
 }
 
 /**

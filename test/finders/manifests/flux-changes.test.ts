@@ -156,3 +156,27 @@ t.test('another chart replaces the release, and the same version of a chart in G
   )
   t.match(notChecked.join('\n'), 'raise the version in its Chart.yaml')
 })
+
+t.test('the mark that forces a change also counts on the old object', async (t) => {
+  const changed = deployment('web', 'shop')
+  changeSelector(changed)
+  t.match(await check(t, { 'apps/web.yaml': marked(deployment('web', 'shop'), 'force', 'enabled') }, { 'apps/web.yaml': changed }), passed)
+})
+
+t.test('an expression for health must parse', async (t) => {
+  const withExpression = (current) => ({
+    ...apps({ healthCheckExprs: [{ apiVersion: 'example.com/v1', kind: 'Widget', current }] }),
+    'apps/more.yaml': configMap('more', {}),
+  })
+  t.match(await check(t, {}, withExpression("status.?conditions.orValue([]).all(i, one, one.status == 'True')")), passed)
+  t.match(await check(t, {}, withExpression('status.ready ==')), failure(/current is not valid CEL/))
+})
+
+t.test('post hooks run only when the Jobs of a release have succeeded', async (t) => {
+  const containers = [{ name: 'main', image: 'task:1', envFrom: [{ configMapRef: { name: 'late' } }] }]
+  const task = object('batch/v1', 'Job', 'task', 'shop', { spec: { template: { spec: { restartPolicy: 'Never', containers } } } })
+  const late = { ...configMap('late', {}), metadata: { name: 'late', annotations: { 'helm.sh/hook': 'post-install,post-upgrade' } } }
+  const impatient = { disableWaitForJobs: true }
+  t.match(await check(t, chart(), template([task, late])), failure(/Job shop\/task/))
+  t.match(await check(t, chart({ install: impatient, upgrade: impatient }), template([task, late])), passed)
+})

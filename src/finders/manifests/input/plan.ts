@@ -5,7 +5,7 @@
 
 import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
 import { isHook } from '../../../kubernetes/api/meta/release-hooks.js'
-import { identityOf, isBatch, isWorkload } from '../objects.js'
+import { identityOf, isBatch, isKind, isWorkload } from '../objects.js'
 import type { Action, Release } from '../rehearsal-spec.js'
 import type { Entry, ReleaseEvent } from './entries.js'
 
@@ -39,10 +39,12 @@ export function deletedBy(actions: readonly Action[]): Map<string, KubeObject> {
 
 export const hookWait = (hook: KubeObject): Action => ({ type: 'wait', objects: [hook], description: 'Helm waits for this hook' })
 
-/** Returns the action that models Helm's --wait. It does not wait for Jobs, CronJobs or hooks. */
-export const releaseWait = (objects: readonly KubeObject[]): Action => ({
+/** Returns the action that models Helm's --wait. It does not wait for CronJobs or hooks. */
+export const releaseWait = (objects: readonly KubeObject[], waitsForJobs = false): Action => ({
   type: 'wait',
-  objects: objects.filter((object) => isWorkload(object) && !isBatch(object) && !isHook(object)),
+  objects: objects.filter(
+    (object) => isWorkload(object) && !isHook(object) && (!isBatch(object) || (waitsForJobs && isKind(object, 'batch/Job'))),
+  ),
   description: 'With --wait, Helm waits for it before the remaining hooks',
   isForRelease: true,
 })

@@ -12,7 +12,11 @@ import { hookWait, objectsOf, type Plan, releaseWait } from './plan.js'
 
 const eventsOf = (object: KubeObject): string[] => annotationList(object, 'helm.sh/hook')
 
-export function recordedPlan({ rendered, requests, failures, wait }: Recording, event: ReleaseEvent, namespace: string): Plan {
+export function recordedPlan(
+  { rendered, requests, failures, wait, waitsForJobs }: Recording,
+  event: ReleaseEvent,
+  namespace: string,
+): Plan {
   const entries: Entry[] = []
   const actions: Action[] = []
   for (const request of requests) {
@@ -28,7 +32,7 @@ export function recordedPlan({ rendered, requests, failures, wait }: Recording, 
     }
   }
   const postHooks = wait === false || event === 'uninstall' ? undefined : startOfPostHooks(actions, event)
-  if (postHooks !== undefined) actions.splice(postHooks, 0, releaseWait(objectsOf(entries)))
+  if (postHooks !== undefined) actions.splice(postHooks, 0, releaseWait(objectsOf(entries), waitsForJobs))
   actions.push(
     ...failures.map((failure): Action => ({ type: 'fail', failure: { ...failure, object: fromHelm(failure.object, namespace) } })),
   )

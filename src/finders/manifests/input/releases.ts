@@ -69,14 +69,17 @@ export function planReleases(input: Input, assumed: Assumptions): Plans {
  * the rest of the chart.
  */
 function planOf(
-  { recording, namespace, sync, upgradeSync }: Input,
+  { first, recording, namespace, sync, upgradeSync }: Input,
   event: ReleaseEvent,
   entries: readonly Entry[],
   toDelete: KubeObject[],
   assumed: Assumptions,
 ): Plan {
   const ownSync = event === 'install' ? sync : upgradeSync
-  const plain = { ...annotatedPlan(entries, event, toDelete, assumed, ownSync), writeModes: ownSync && writeModesOf(entries, ownSync) }
+  const plain = {
+    ...annotatedPlan(entries, event, toDelete, assumed, ownSync),
+    writeModes: ownSync && writeModesOf(entries, first, ownSync),
+  }
   const recorded = event === 'install' ? recording?.install : recording?.upgrade
   if (!recorded) return ownSync?.waitsForClaims ? { ...plain, wait: true } : plain
   const chart = recordedPlan(recorded, event, namespace)
@@ -95,9 +98,12 @@ function planOf(
   }
 }
 
-function writeModesOf(entries: readonly Entry[], { policyOf }: Sync): Release['writeModes'] {
+function writeModesOf(entries: readonly Entry[], first: readonly Entry[], { policyOf }: Sync): Release['writeModes'] {
+  // Both tools also obey the mark that the object in the cluster has.
+  const forcedBefore = identitiesOf(first.filter(({ object }) => policyOf(object).isRecreated))
   const modes = objectsOf(entries.filter(({ manifest }) => !existsAlready(manifest))).flatMap((object) => {
-    const { verb = 'apply', isDiffedOnServer, isRecreated } = policyOf(object)
+    const { verb = 'apply', isDiffedOnServer, isRecreated: isForced } = policyOf(object)
+    const isRecreated = isForced || (!isDiffedOnServer && forcedBefore.has(identityOf(object)))
     return verb === 'apply' && !isRecreated ? [] : [[identityOf(object), { verb, isDiffedOnServer, isRecreated }]]
   })
   return Object.fromEntries(modes)

@@ -18,6 +18,8 @@ export interface HelmCommand {
   readonly flags: readonly string[]
   /** Whether the deployer always passes --wait, or never. For a release without `commands`, a check rehearses both. */
   readonly wait: boolean
+  /** Whether that wait includes Jobs, as with --wait-for-jobs. */
+  readonly waitsForJobs?: boolean
 }
 
 export interface HelmRelease {

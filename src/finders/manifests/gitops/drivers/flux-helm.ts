@@ -33,7 +33,11 @@ function commandOf(spec: Fields, verb: HelmVerb): HelmCommand {
     '--force-replace': options['force'] && !serverSide,
   }
   const flags = { '--no-hooks': options['disableHooks'], ...((verb === 'install' || verb === 'upgrade') && ofChart) }
-  return { flags: Object.entries(flags).flatMap(([flag, isSet]) => (isSet ? flag : [])), wait: !options['disableWait'] }
+  return {
+    flags: Object.entries(flags).flatMap(([flag, isSet]) => (isSet ? flag : [])),
+    wait: !options['disableWait'],
+    waitsForJobs: !options['disableWaitForJobs'],
+  }
 }
 
 export function helmOptionsOf(spec: Fields): Pick<HelmRelease, 'commands' | 'skipCrds' | 'skipSchemaValidation' | 'upgradesCrds'> {

@@ -1,7 +1,9 @@
 /** Finds the files behind the `sourceRef` of a Flux object. */
 import { posix } from 'node:path'
 import { isMisspelling } from '../../../../base/nearest.js'
+import { formatPath } from '../../../../base/schema.js'
 import { describeObject } from '../../../../faults/verdicts/invariants/cluster-state.js'
+import { parse } from '../../../../kubernetes/api/cel/parser.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import { valueAt } from '../../objects.js'
 import type { FieldPath } from '../../types.js'
@@ -36,6 +38,12 @@ export function requireValid(object: KubeObject, application: Application): Kube
   const violation = violationsOf(object).find(({ field }) => !(isInRoot && lacksDefault(object, field)))
   const place = violation && object.kind === application.declaration?.object.kind ? { field: violation.field } : undefined
   if (violation) addFailure(application, new SyncFailure(`the API server refuses ${describeObject(object)}: ${violation.message}`, place))
+  for (const [i, expressions] of listAt(object, 'spec', 'healthCheckExprs').entries())
+    for (const state of ['current', 'inProgress', 'failed']) {
+      const field = ['spec', 'healthCheckExprs', i, state]
+      const [issue] = parse(textAt(expressions, state) ?? 'true').issues
+      if (issue) addFailure(application, new SyncFailure(`${formatPath(field)} is not valid CEL: ${issue.message}`, { field }))
+    }
   return object
 }
 

@@ -49,11 +49,11 @@ export const fluxKinds: Readonly<Record<string, Classification>> = {
       spec.chart.{kind,spec.sourceRef.namespace} spec.chartRef.{kind,name,namespace}
       spec.valuesFrom.{kind,name,valuesKey,targetPath,optional,literal} spec.{install,upgrade,rollback,uninstall}.{disableHooks,disableWait}
       spec.{install,upgrade}.{crds,serverSideApply,disableOpenAPIValidation,disableSchemaValidation,disableTakeOwnership}
-      spec.install.createNamespace spec.upgrade.{force,chartNameChangeStrategy}`,
+      spec.{install,upgrade,rollback}.disableWaitForJobs spec.install.createNamespace spec.upgrade.{force,chartNameChangeStrategy}`,
     noEffect: `spec.{maxHistory,persistentClient,waitStrategy.name,chartRef.apiVersion} spec.chart.metadata.{labels,annotations}
       spec.driftDetection.{mode,ignore.paths} spec.driftDetection.ignore.${target} spec.{install,upgrade,rollback,uninstall,test}.timeout
       spec.{install,upgrade}.remediation.{retries,ignoreTestFailures,remediateLastFailure} spec.{install,upgrade}.strategy.{name,retryInterval}
-      spec.{install,upgrade,rollback}.disableWaitForJobs spec.install.{replace,skipCRDs} spec.upgrade.{cleanupOnFail,remediation.strategy}
+      spec.install.{replace,skipCRDs} spec.upgrade.{cleanupOnFail,remediation.strategy}
       spec.rollback.{cleanupOnFail,force,recreate,serverSideApply} spec.uninstall.{keepHistory,deletionPropagation}
       spec.test.{ignoreFailures,filters.name,filters.exclude}`,
     unsupported: 'spec.{test.enable,upgrade.preserveValues}',

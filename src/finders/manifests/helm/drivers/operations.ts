@@ -4,7 +4,7 @@ import { defined } from '../../../../base/assert.js'
 import { codeOf } from '../../../../base/errors.js'
 import { grouped } from '../../../../base/lists.js'
 import { internals } from '../../../../cluster/threads/cluster.js'
-import { cannotRender, type HelmRelease, type HelmVerb } from '../../../../cluster/threads/handle/drivers/helm.js'
+import { cannotRender, type HelmCommand, type HelmRelease, type HelmVerb } from '../../../../cluster/threads/handle/drivers/helm.js'
 import type { Started } from '../../../../cluster/threads/lifecycle.js'
 import type { Cluster } from '../../../../cluster/threads/types.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
@@ -36,7 +36,7 @@ interface Run {
   readonly error: string | undefined
   /** Whether Helm got as far as looking for the release, which it does after it has read the chart and its values. */
   readonly hasReadChart: boolean
-  readonly wait: boolean | undefined
+  readonly command: HelmCommand | undefined
 }
 
 export function ignoreInvalid(error: unknown): undefined {
@@ -91,7 +91,7 @@ export async function follow(cluster: Cluster, step: LaterStep, first: Operation
 
 function outcomeOf(
   release: HelmRelease,
-  { recorder, error, wait }: Run,
+  { recorder, error, command }: Run,
   objects: readonly Manifest[],
   previous: readonly Manifest[],
 ): Outcome {
@@ -101,7 +101,8 @@ function outcomeOf(
     rendered,
     requests: recorder.requests(),
     failures: error === undefined ? [] : failuresOf({ release, error, refused: recorder.refused, rendered, previous }),
-    wait,
+    wait: command?.wait,
+    waitsForJobs: command?.waitsForJobs,
     unknownKinds: unknownKindsIn(error ?? ''),
     hasRevision: recorder.hasRevision,
   }
@@ -112,16 +113,16 @@ async function runRecorded(cluster: Cluster, verb: HelmVerb, { release, template
   const system = systemOf(cluster)
   if (verb !== 'install') await ageRelease(cluster)
   const recorder = new Recorder(cluster, system.transport)
-  const wait = release.commands?.[verb].wait
+  const command = release.commands?.[verb]
   if (verb === 'upgrade' && release.upgradesCrds)
     for (const { object } of template?.filter(isFromCrdsFolder) ?? [])
       await recorder.applyDefinition(object, release.upgradesCrds === 'CreateReplace')
   const [refused] = recorder.refused
-  if (refused) return { recorder, error: refused.status.message ?? '', hasReadChart: true, wait }
+  if (refused) return { recorder, error: refused.status.message ?? '', hasReadChart: true, command }
   const { error, hasReadRelease } = await withEndpoint(system, release, (endpoint) =>
     endpoint.write(verb, (request, closed) => recorder.serve(request, closed), template !== undefined),
   )
-  return { recorder, error, hasReadChart: hasReadRelease, wait }
+  return { recorder, error, hasReadChart: hasReadRelease, command }
 }
 
 /** The objects and hooks of the latest revision. There are none if the server refused to store it. */

@@ -66,9 +66,9 @@ export async function recordChart(
 
 /** Helm 3 applies only on the client side. */
 function forHelm3(release: HelmRelease): HelmRelease {
-  const commands = Object.entries(release.commands ?? {}).map(([verb, { flags, wait }]) => {
+  const commands = Object.entries(release.commands ?? {}).map(([verb, { flags, ...waits }]) => {
     const known = flags.filter((flag) => !/^--(server-side|force-conflicts)/.test(flag))
-    return [verb, { wait, flags: known.map((flag) => flag.replace('--force-replace', '--force')) }]
+    return [verb, { ...waits, flags: known.map((flag) => flag.replace('--force-replace', '--force')) }]
   })
   return { ...release, commands: release.commands && Object.fromEntries(commands) }
 }
