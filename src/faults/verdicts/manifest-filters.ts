@@ -231,7 +231,7 @@ export const manifestFilters = {
   },
   'unknown-value': {
     hides: 'mistakes in values that the repository does not show',
-    objects: "Flux's variables, and the `valuesFrom` of HelmReleases",
+    objects: "Flux's variables, the `valuesFrom` of HelmReleases, and required fields that a root leaves to a patch",
     when: 'When their Secret or ConfigMap is encrypted or missing. If the API server then refuses such a value, the check is inconclusive',
     why: 'Only the cluster has them',
   },

@@ -39,6 +39,8 @@ export const laterSteps = ['upgrade', 'rollback', 'uninstall'] as const
 export type LaterStep = (typeof laterSteps)[number]
 
 export interface ChartRecording {
+  /** Whether the deployer applies on the server side, and the user's Helm cannot. */
+  readonly lacksServerSideApply?: boolean
   /** The name of the release. */
   readonly name: string
   readonly install: Recording

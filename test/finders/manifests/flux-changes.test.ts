@@ -1,4 +1,5 @@
 /** The outcome of pull requests in a Flux repository. test/oracle/gitops/ compares the same behaviour with the real controllers. */
+import { delimiter } from 'node:path'
 import t from 'tap'
 import { checkManifests } from '../../../src/library/sim.js'
 import { changeSelector, deployment } from '../../oracle/gitops/flux/draft.js'
@@ -179,4 +180,23 @@ t.test('post hooks run only when the Jobs of a release have succeeded', async (t
   const impatient = { disableWaitForJobs: true }
   t.match(await check(t, chart(), template([task, late])), failure(/Job shop\/task/))
   t.match(await check(t, chart({ install: impatient, upgrade: impatient }), template([task, late])), passed)
+})
+
+t.test('a flag of the controllers makes what it affects inconclusive, and so does Helm 3', async (t) => {
+  const more = { 'apps/more.yaml': configMap('more', {}) }
+  const withFlag = (flag) => ({ 'apps/flags.yaml': configMap('flags', { flag }) })
+  t.match(await check(t, withFlag('--default-service-account=default'), more), {
+    outcome: 'inconclusive',
+    notChecked: [/--default-service-account/],
+  })
+  t.match(await check(t, withFlag('--feature-gates=UseHelm3Defaults=true'), more), passed)
+  const rendered = chart({ commonMetadata: { labels: { a: 'b' } }, upgrade: { disableTakeOwnership: true } })
+  t.match(await check(t, rendered, template(configMap('b', {}))), { outcome: 'inconclusive', notChecked: [/disableTakeOwnership/] })
+  const { PATH, TROUPE_HELM3_BIN } = process.env
+  if (!TROUPE_HELM3_BIN)
+    return t.test('Helm 3', { skip: 'TROUPE_HELM3_BIN is not set: micromamba install -c conda-forge kubernetes-helm=3' })
+  process.env.PATH = [TROUPE_HELM3_BIN, PATH].join(delimiter)
+  t.teardown(() => (process.env.PATH = PATH))
+  t.match(await check(t, chart(), template(configMap('b', {}))), { outcome: 'inconclusive', notChecked: [/needs Helm 4/] })
+  t.match(await check(t, chart({ install: { serverSideApply: false } }), template(configMap('b', {}))), passed)
 })

@@ -14,6 +14,7 @@ import { isDeclaration } from '../dependencies.js'
 import { SyncFailure } from '../fields.js'
 import type { Application } from './application.js'
 import { applicationName, type Discovery, plainRoot } from './discovery.js'
+import { findUnsupportedFlags } from './flux-flags.js'
 import { findBrokenReferences } from './flux-references.js'
 import type { Locations } from './locations.js'
 import { absentNamespaces } from './namespaces.js'
@@ -54,6 +55,7 @@ function namesOf(applications: readonly Application[]): Map<Application, string>
 
 export async function checkApplications(settings: ApplicationsCheck): Promise<CheckedApplication[]> {
   const { current, previous, tools, locations, selected, onProgress } = settings
+  for (const discovery of previous ? [current, previous] : [current]) findUnsupportedFlags(discovery)
   if (previous) findBrokenReferences(previous)
   findBrokenReferences(current, previous)
   const toCheck = (all: Discovery): Application[] => listed(all).filter(({ name }) => !settings.skipsPlain || name !== plainRoot)

@@ -29,6 +29,8 @@ export async function followRelease(object: KubeObject, follower: Follower): Pro
   const { tree, ...pairs } = valuesOf(object, follower)
   const settings = { ...pairs, ...helmOptionsOf(spec) }
   const renderer = PostRenderer.of(spec, tools)
+  const checksOwners = ['install', 'upgrade'].some((verb) => valueAt(spec, verb, 'disableTakeOwnership'))
+  if (renderer && checksOwners) application.unsupported.set('disableTakeOwnership together with post-rendering', object)
   const allButChart = [name, namespace, tree, settings, renderer?.settings]
   const chart: Chart = {
     name: chartName,

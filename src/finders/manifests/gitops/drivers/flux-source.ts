@@ -35,7 +35,11 @@ export function requireValid(object: KubeObject, application: Application): Kube
   if (hasOldVersion(object)) application.unsupported.set(`the older API ${object.apiVersion}`, object)
   // Whatever applies a root may add these fields with a patch, as many repositories do for all their applications.
   const isInRoot = !application.parent?.declaration
-  const violation = violationsOf(object).find(({ field }) => !(isInRoot && lacksDefault(object, field)))
+  const violations = violationsOf(object)
+  const patched = violations.filter(({ field }) => isInRoot && lacksDefault(object, field))
+  if (patched.length > 0)
+    application.assumed.assume('unknown-value', 'A patch from outside gives these their required interval or prune', describeObject(object))
+  const violation = violations.find((one) => !patched.includes(one))
   const place = violation && object.kind === application.declaration?.object.kind ? { field: violation.field } : undefined
   if (violation) addFailure(application, new SyncFailure(`the API server refuses ${describeObject(object)}: ${violation.message}`, place))
   for (const [i, expressions] of listAt(object, 'spec', 'healthCheckExprs').entries())

@@ -8,6 +8,8 @@ import { some } from '../../../../faults/verdicts/report/parts.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import { type CheckInput, decrypted } from '../../check.js'
 import type { loadRecorder } from '../../helm/drivers/load.js'
+import type { ReaderRemarks } from '../../input/gitops.js'
+import type { Skipped } from '../../input/remarks.js'
 import type { Sync } from '../../input/sync-policy.js'
 import { unknownFields } from '../../input/unknown-values.js'
 import { identityOf, isManifestOf, isWorkload } from '../../objects.js'
@@ -74,8 +76,11 @@ async function inputOf(first: Revision, next: Revision | undefined, recorder: Re
   const install = { ...from.release, installed: installed(manifests) }
   const upgrade = to?.release && { ...to.release, isUpgrade: true, installed: installed([...manifests, ...(upgradeTo ?? [])]) }
   const recordChart = await recorder.loadRecorder()
-  const recording = recordChart(install, upgrade, recorder.kubernetesVersion, recorder.steps)
-  return { ...input, recording: await recording.catch((error: unknown) => Promise.reject(asChartFailure(error, upgrade ?? install))) }
+  const recording = await recordChart(install, upgrade, recorder.kubernetesVersion, recorder.steps).catch((error: unknown) =>
+    Promise.reject(asChartFailure(error, upgrade ?? install)),
+  )
+  const unread: Skipped[] = recording.lacksServerSideApply ? [['the server-side apply of Flux, which needs Helm 4', install.name]] : []
+  return { ...input, recording, remarks: { ...remarksOf(application), unread } }
 }
 
 /** A template that reads the cluster may fail only because the check's cluster lacks what is made elsewhere. */
@@ -129,7 +134,7 @@ function asSynced(manifests: readonly Manifest[], application: KubeObject): Mani
   })
 }
 
-function remarksOf({ assumed, guesses, unknownValues, content }: Application): CheckInput['remarks'] {
+function remarksOf({ assumed, guesses, unknownValues, content }: Application): ReaderRemarks {
   for (const name of guesses.values()) assumed.assume('unknown-value', 'These values are not in the repository, and are made up', name)
   for (const name of unknownValues)
     assumed.assume('unknown-value', 'These have values for the chart, which are unknown and change nothing', name)

@@ -81,7 +81,7 @@ export const fluxKinds: Readonly<Record<string, Classification>> = {
     unsupported: `spec.{pathPattern,managedNamespaces,serviceAccountName} spec.artifacts.{namespace,inputsFrom}
       spec.artifacts.copy.{exclude,optional,strategy}`,
   }),
-  // Patches of the controllers themselves, such as of their flags, are taken to change no result.
+  // Patches of the controllers themselves matter only by the `unsupportedFlags`.
   'fluxcd.controlplane.io/FluxInstance': classified({
     modelled: 'spec.sync.{kind,url,ref,path,name}',
     noEffect: `spec.{distribution,components,commonMetadata,migrateResources,sharding,spiffe,storage,wait} spec.sync.{interval,provider,pullSecret}
@@ -99,3 +99,12 @@ export const fluxMarks = new Classification({
     reconcile.fluxcd.io/{requestedAt,forceAt,resetAt,watch}`,
   unsupported: 'kustomize.toolkit.fluxcd.io/decrypt',
 })
+
+/** The controllers' flags that change a result, each with the fields of the objects that it affects. */
+export const unsupportedFlags: Readonly<Record<string, readonly string[]>> = {
+  '--default-service-account=': ['sourceRef', 'chart', 'chartRef'],
+  '--no-cross-namespace-refs=true': ['sourceRef', 'chart', 'chartRef'],
+  '--no-remote-bases=true': ['sourceRef'],
+  'StrictPostBuildSubstitutions=false': ['postBuild'],
+  'UseHelm3Defaults=true': ['chart', 'chartRef'],
+}

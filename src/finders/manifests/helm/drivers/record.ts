@@ -30,7 +30,10 @@ export async function recordChart(
   steps: readonly string[] = laterSteps,
 ): Promise<ChartRecording> {
   const helm = `Helm ${/\d+\.\d+\.\d+/.exec((await runHelm(install, ['version', '--short'])).stdout) ?? ''}`.trim()
-  const releases = (upgrade ? [install, upgrade] : [install]).map((one) => (helm.startsWith('Helm 3.') ? forHelm3(one) : one))
+  const isHelm3 = helm.startsWith('Helm 3.')
+  const releases = (upgrade ? [install, upgrade] : [install]).map((one) => (isHelm3 ? forHelm3(one) : one))
+  const lacksServerSideApply =
+    isHelm3 && Object.values((upgrade ?? install).commands ?? {}).some(({ flags }) => flags.includes('--server-side=true'))
   const further: KindRef[] = []
   const read = createOutputReader()
   let timeouts = 0
@@ -53,6 +56,7 @@ export async function recordChart(
         assumedKinds: assumed.map(({ kind }) => kind),
         absentApis: tested && absentAmong(tested),
         renamed,
+        lacksServerSideApply,
       }
     } catch (error) {
       if (!(error instanceof SlowEndpoint)) throw error
