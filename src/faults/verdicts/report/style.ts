@@ -25,4 +25,23 @@ th,td{padding:5px 10px 5px 0;border-bottom:1px solid var(--line);text-align:left
 polyline.curve{fill:none;stroke:var(--fault);stroke-width:1;opacity:.55}
 .mark{font-style:normal;font-weight:700;margin-right:8px}.mark.good{color:var(--good)}.mark.bad{color:var(--bad)}
 details{margin-top:36px}details.inline{margin-top:4px}summary{cursor:pointer;color:var(--soft)}pre{overflow:auto;padding:14px;border-radius:8px;background:var(--card);font-size:12px}
+header, .finding, li { overflow-wrap: anywhere }
+.finding { margin: 10px 0; padding: 10px 14px; border: 1px solid var(--line); border-left: 4px solid var(--soft); border-radius: 8px }
+.finding.failing { border-left-color: var(--bad) }
+.finding > summary { color: var(--ink) }
+.finding > summary b { font-weight: 600 }
+.finding > summary span { display: block; color: var(--soft); font-size: 13px }
+
+dl { display: grid; grid-template-columns: max-content minmax(0,1fr); gap: 6px 16px; margin: 12px 0; font-size: 14px }
+dt { color: var(--soft) }
+dd { margin: 0 }
+dd pre { margin: 0; padding: 8px 10px; white-space: pre-wrap }
+dd ol { margin: 0; padding-left: 26px }
+dd li.meta { list-style: none }
+pre span { display: block; padding-left: var(--indent); text-indent: calc(-1*var(--indent)) }
+dd li span { margin-right: 6px; color: var(--soft); font-variant-numeric: tabular-nums }
+@media (max-width: 520px) {
+  dl { display: block }
+  dt { margin-top: 8px }
+}
 `

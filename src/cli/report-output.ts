@@ -1,0 +1,38 @@
+/** How the bug finders print their progress and their reports. */
+import type { Block, Report } from '../faults/verdicts/report/model.js'
+import { type TextOptions, textOf } from '../faults/verdicts/report/text.js'
+import { printable } from '../kubernetes/why/format.js'
+
+const eraseLine = '\r\x1b[2K'
+let hasProgress = false
+
+/** On a terminal, it replaces the last line of progress. Elsewhere each is a line of its own. */
+export function showProgress(message: string): void {
+  const { stderr } = process
+  hasProgress = stderr.isTTY === true
+  stderr.write(hasProgress ? eraseLine + printable(message).slice(0, (stderr.columns || 80) - 1) : `${printable(message)}\n`)
+}
+
+/** Call it before any other output. */
+export function clearProgress(): void {
+  if (hasProgress) process.stderr.write(eraseLine)
+  hasProgress = false
+}
+
+/** Prints a line on stderr that stays. */
+export function note(line: string): void {
+  clearProgress()
+  process.stderr.write(`${line}\n`)
+}
+
+export const textOptionsFor = (stream: NodeJS.WriteStream, verbose: boolean | undefined): TextOptions => ({
+  verbose,
+  width: (stream.isTTY && stream.columns) || undefined,
+})
+
+/** `more` has what only the command knows, such as the path of the HTML report. */
+export function printReport(report: Report, { verbose }: { readonly verbose?: boolean | undefined }, more: readonly Block[] = []): void {
+  clearProgress()
+  const options = { ...textOptionsFor(process.stdout, verbose), more, hint: '--verbose shows more' }
+  process.stdout.write(`${textOf(report, options)}\n`)
+}
