@@ -16,6 +16,14 @@ export interface Ref {
   readonly name: string
 }
 
+/** The version of an object that the page showed. A write fails with 'Conflict' if it would replace something else. */
+export interface Seen {
+  readonly uid: string
+  readonly resourceVersion: string
+}
+
+type Write = Ref & { readonly seen: Seen }
+
 export interface Row {
   readonly namespace: string
   readonly name: string
@@ -38,7 +46,7 @@ export interface TableUpdate {
 
 export interface ObjectDetails {
   readonly kind: string
-  readonly uid: string
+  readonly seen: Seen
   readonly yaml: string
   /** kubectl's columns. */
   readonly summary: Readonly<Record<string, string>>
@@ -109,6 +117,14 @@ export interface Revision {
   readonly template: string
 }
 
+export interface History {
+  readonly seen: Seen
+  /** The object's own pod template as YAML. It can be newer than every revision. */
+  readonly template: string
+  /** Newest first. */
+  readonly revisions: readonly Revision[]
+}
+
 /** The change from `original` to `edited`, both YAML, is applied to the current object. */
 export interface Edit extends Ref {
   readonly original: string
@@ -118,7 +134,9 @@ export interface Edit extends Ref {
 export interface Review {
   readonly before: string
   readonly after: string
-  readonly resourceVersion: string
+  /** The edited fields that another client may have changed since the edit began. `after` has the edit's values. */
+  readonly conflicts: readonly string[]
+  readonly seen: Seen
 }
 
 export interface ResourcesApi {
@@ -133,13 +151,11 @@ export interface ResourcesApi {
     why: { params: Ref & { field: string }; result: Causes }
     /** A server-side dry run. */
     review: { params: Edit & { reveal?: boolean }; result: Review }
-    /** Fails with 'Conflict' if the object has changed since the review. */
-    save: { params: Edit & { resourceVersion: string }; result: undefined }
-    scale: { params: Ref & { replicas: number }; result: undefined }
-    /** Newest first. */
-    revisions: { params: Ref; result: readonly Revision[] }
-    rollback: { params: Ref & { revision: number }; result: undefined }
-    delete: { params: Ref; result: undefined }
+    save: { params: Write & Edit; result: undefined }
+    scale: { params: Write & { replicas: number }; result: undefined }
+    revisions: { params: Ref; result: History }
+    rollback: { params: Write & { revision: number }; result: undefined }
+    delete: { params: Write; result: undefined }
   }
   /** An empty namespace means all. */
   streams: { table: { params: Omit<Ref, 'name'>; item: TableUpdate } }

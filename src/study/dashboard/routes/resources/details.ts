@@ -10,6 +10,7 @@ import { yamlOf } from './edit.js'
 import { hasRevisions } from './rollout.js'
 import { type Scope, typeOf } from './scope.js'
 import { secretValues } from './secrets.js'
+import { seenOf } from './seen.js'
 import { cellText, readTable } from './table.js'
 
 const eventsMax = 200
@@ -18,7 +19,7 @@ export async function objectDetails(
   { connection, resource, object, options }: Scope,
   params: { reveal?: boolean },
 ): Promise<ObjectDetails> {
-  const { name, uid = '', labels = {} } = object.metadata
+  const { name, labels = {} } = object.metadata
   const reveal = params.reveal === true
   const [table, scale] = await Promise.all([
     readTable(connection, pathOf(resource, options.namespace, name), options.signal, ({ cells }, columns) =>
@@ -28,7 +29,7 @@ export async function objectDetails(
   ])
   return {
     kind: resource.kind,
-    uid,
+    seen: seenOf(object),
     labels,
     yaml: yamlOf(object, reveal),
     summary: table.rows[0] ?? {},

@@ -7,10 +7,12 @@ import { exactJson } from '../../../../kubernetes/api/codec/exact-json.js'
 import { parseYamlDocuments } from '../../../../kubernetes/api/codec/yaml.js'
 import { toYaml } from '../../../../kubernetes/api/codec/yaml-text.js'
 import { pathOf } from '../../../../kubernetes/client/resources.js'
-import type { Edit, Review } from '../../protocol/resources.js'
+import type { Edit, Review, Seen } from '../../protocol/resources.js'
 import { requireText } from '../route.js'
+import { merge } from './merge.js'
 import type { Scope } from './scope.js'
 import { masked, rejectPlaceholders } from './secrets.js'
+import { requireSameObject, seenOf } from './seen.js'
 
 export function yamlOf(object: Unstructured, reveal: boolean, before = object): string {
   const shown = reveal ? object : masked(object, before)
@@ -29,27 +31,28 @@ function parse(text: string): Unstructured {
   }
 }
 
-/** A three-way merge. An edited list replaces the current one. */
-function merge(current: unknown, original: unknown, edited: unknown): unknown {
-  if (exactJson({ value: original }) === exactJson({ value: edited })) return current
-  if (!isRecord(current) || !isRecord(edited)) return edited
-  const field = (map: unknown, key: string) => (isRecord(map) && Object.hasOwn(map, key) ? map[key] : undefined)
-  const entries = Object.keys({ ...current, ...edited }).map((key) => [
-    key,
-    merge(field(current, key), field(original, key), field(edited, key)),
-  ])
-  return Object.fromEntries(entries.filter(([, value]) => value !== undefined))
+/** Returns the current object with the edit applied. It keeps its uid and version, which make the update conditional. */
+function applyEdit(object: Unstructured, edit: Edit): { edited: Unstructured; conflicts: readonly string[] } {
+  const original = parse(requireText(edit.original, 'original'))
+  requireSameObject(object, original.metadata.uid)
+  const typed = parse(requireText(edit.edited, 'edited'))
+  const { value, conflicts } = merge({
+    original,
+    edited: { ...typed, metadata: { ...typed.metadata, ...seenOf(original) } },
+    current: object,
+  })
+  const edited = value as Unstructured
+  rejectPlaceholders(edited)
+  // A masked value always differs from the current one.
+  const isOutdated = original.metadata.resourceVersion !== object.metadata.resourceVersion
+  return { edited, conflicts: isOutdated ? conflicts : [] }
 }
 
 /** An update, because the error for an invalid patch quotes the whole object, also of a Secret. */
-async function write({ connection, resource, object, options }: Scope, edit: Edit, dryRun: boolean): Promise<Unstructured> {
-  const original = parse(requireText(edit.original, 'original'))
-  if (original.metadata.uid !== object.metadata.uid) throw new CodedError('Conflict', 'it was deleted and created again during the edit')
-  const merged = merge(object, original, parse(requireText(edit.edited, 'edited'))) as Unstructured
-  rejectPlaceholders(merged)
+async function write({ connection, resource, object, options }: Scope, edited: Unstructured, dryRun: boolean): Promise<Unstructured> {
   const query = `fieldManager=troupe-dashboard&fieldValidation=Strict${dryRun ? '&dryRun=All' : ''}`
   const path = `${pathOf(resource, options.namespace, object.metadata.name)}?${query}`
-  const body = Buffer.from(exactJson(merged))
+  const body = Buffer.from(exactJson(edited))
   return (await connection.client.raw(
     { method: 'PUT', path, headers: { 'content-type': 'application/json' }, body },
     options,
@@ -59,12 +62,16 @@ async function write({ connection, resource, object, options }: Scope, edit: Edi
 export async function review(scope: Scope, edit: Edit & { reveal?: boolean }): Promise<Review> {
   const { object } = scope
   const reveal = edit.reveal === true
-  const after = yamlOf(await write(scope, edit, true), reveal, object)
-  return { before: yamlOf(object, reveal), after, resourceVersion: object.metadata.resourceVersion ?? '' }
+  const { edited, conflicts } = applyEdit(object, edit)
+  const after = yamlOf(await write(scope, edited, true), reveal, object)
+  return { before: yamlOf(object, reveal), after, conflicts, seen: seenOf(object) }
 }
 
-export async function save(scope: Scope, edit: Edit & { resourceVersion: string }): Promise<undefined> {
-  if (scope.object.metadata.resourceVersion !== edit.resourceVersion)
+/** Any change since the review is a conflict, because an edit can replace any field. */
+export async function save(scope: Scope, edit: Edit & { seen?: Seen }): Promise<undefined> {
+  const { object } = scope
+  requireSameObject(object, edit.seen?.uid)
+  if (object.metadata.resourceVersion !== edit.seen?.resourceVersion)
     throw new CodedError('Conflict', 'it has changed since the review. Review your changes again')
-  await write(scope, edit, false)
+  await write(scope, applyEdit(object, edit).edited, false)
 }

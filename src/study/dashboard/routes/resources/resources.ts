@@ -1,5 +1,6 @@
 import { CodedError } from '../../../../base/errors.js'
-import type { Ref, ResourcesApi } from '../../protocol/resources.js'
+import type { Unstructured } from '../../../../cluster/threads/handle/kinds.js'
+import type { Ref, ResourcesApi, Seen } from '../../protocol/resources.js'
 import { type Backend, type Routes, requireText } from '../route.js'
 import { objectDetails, objectEvents } from './details.js'
 import { review, save } from './edit.js'
@@ -7,6 +8,7 @@ import { objectLinks } from './links.js'
 import { ownerTrees } from './owners.js'
 import { revisions, rollback } from './rollout.js'
 import { connect, listableResources, type Scope, segment, typeOf } from './scope.js'
+import { writeIfUnchanged } from './seen.js'
 import { watchTable } from './table.js'
 
 export function resourceRoutes(backend: Backend): Routes<ResourcesApi> {
@@ -53,11 +55,23 @@ export function resourceRoutes(backend: Backend): Routes<ResourcesApi> {
   }
 }
 
-async function scale({ connection, resource, object, options }: Scope, { replicas }: { replicas: number }): Promise<undefined> {
+async function scale(scope: Scope, { replicas, seen }: { replicas: number; seen: Seen }): Promise<undefined> {
+  const { connection, resource, object, options } = scope
   if (!Number.isInteger(replicas) || replicas < 0) throw new CodedError('BadRequest', 'replicas must be a whole number, 0 or more')
-  await connection.client.patch(resource, object.metadata.name, 'merge', { spec: { replicas } }, { ...options, subresource: 'scale' })
+  const patch = (metadata: Seen) =>
+    connection.client.patch(resource, object.metadata.name, 'merge', { metadata, spec: { replicas } }, { ...options, subresource: 'scale' })
+  await writeIfUnchanged(scope, seen, ({ spec }) => spec, patch)
 }
 
-async function remove({ connection, resource, object, options }: Scope): Promise<undefined> {
-  await connection.client.delete(resource, object.metadata.name, { ...options, propagationPolicy: 'Background' })
+/** An object without what changes while nobody edits it: its status, its version and a Lease's renewal. */
+function contentOf({ apiVersion, kind, status, metadata, spec, ...rest }: Unstructured): unknown {
+  const { resourceVersion, managedFields, generation, ...ownMetadata } = metadata
+  return { ...rest, metadata: ownMetadata, spec: { ...spec, renewTime: undefined } }
+}
+
+async function remove(scope: Scope, { seen }: { seen: Seen }): Promise<undefined> {
+  const { connection, resource, object, options } = scope
+  await writeIfUnchanged(scope, seen, contentOf, (preconditions) =>
+    connection.client.delete(resource, object.metadata.name, { ...options, preconditions, propagationPolicy: 'Background' }),
+  )
 }

@@ -6,8 +6,9 @@ import { toYaml } from '../../../../kubernetes/api/codec/yaml-text.js'
 import type { ControllerRevision, ReplicaSet } from '../../../../kubernetes/api/types/apps-v1.js'
 import type { PodTemplateSpec } from '../../../../kubernetes/api/types/core-v1.js'
 import { type ApiObject, controllerRevisions, type ResourceType, replicaSets } from '../../../../kubernetes/client/resources.js'
-import type { Revision } from '../../protocol/resources.js'
+import type { History, Seen } from '../../protocol/resources.js'
 import type { Scope } from './scope.js'
+import { seenOf, writeIfUnchanged } from './seen.js'
 
 interface Stored {
   readonly revision: number
@@ -44,23 +45,24 @@ async function history({ connection, resource, object, options }: Scope): Promis
   return stored.sort((a, b) => b.revision - a.revision)
 }
 
-export async function revisions(scope: Scope): Promise<Revision[]> {
-  return (await history(scope)).map(({ revision, metadata, template }) => ({
+export async function revisions(scope: Scope): Promise<History> {
+  const all = (await history(scope)).map(({ revision, metadata, template }) => ({
     revision,
     createdAt: Date.parse(metadata.creationTimestamp ?? ''),
     images: template.spec?.containers.map(({ image = '' }) => image) ?? [],
     template: toYaml(template),
   }))
+  return { seen: seenOf(scope.object), template: toYaml(scope.object.spec.template), revisions: all }
 }
 
-export async function rollback(scope: Scope, { revision }: { revision: number }): Promise<undefined> {
+export async function rollback(scope: Scope, { revision, seen }: { revision: number; seen: Seen }): Promise<undefined> {
   const { connection, resource, object, options } = scope
   const target = (await history(scope)).find((one) => one.revision === revision)
   if (!target) throw new CodedError('NotFound', `it has no revision ${revision}`)
   if (object.spec?.paused) throw new CodedError('BadRequest', 'it is paused; resume it first')
-  const patch = {
-    metadata: { annotations: { [changeCause]: target.metadata.annotations?.[changeCause] ?? null } },
-    spec: { template: { ...target.template, $patch: 'replace' } },
-  }
-  await connection.client.patch(resource, object.metadata.name, 'strategic', patch, options)
+  const annotations = { [changeCause]: target.metadata.annotations?.[changeCause] ?? null }
+  const spec = { template: { ...target.template, $patch: 'replace' } }
+  const patch = (current: Seen) =>
+    connection.client.patch(resource, object.metadata.name, 'strategic', { metadata: { ...current, annotations }, spec }, options)
+  await writeIfUnchanged(scope, seen, (version) => version.spec.template, patch)
 }

@@ -1,7 +1,8 @@
 /** Buttons that call the server, and the messages that report the outcome. */
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { messageOf } from '../../../../base/errors.js'
+import { useFocusFallback } from '../lib/focus.js'
 import { Store, useStore } from '../lib/store.js'
 
 const latest = new Store<{ text: string; tone: 'ok' | 'bad' } | undefined>(undefined)
@@ -30,12 +31,14 @@ interface ActionProps {
   children: ComponentChildren
 }
 
-export function Action({ run, done, submit, ...rest }: ActionProps) {
+export function Action({ run, done, submit, disabled, ...rest }: ActionProps) {
+  const ref = useRef<HTMLButtonElement>(null)
+  useFocusFallback(ref)
   const [isBusy, setBusy] = useState(false)
   const press = async (event: MouseEvent): Promise<void> => {
     event.preventDefault()
     // The second half of a double click could hit the next step's button, such as Save after Review.
-    if (isBusy || event.detail > 1) return
+    if (disabled || isBusy || event.detail > 1) return
     setBusy(true)
     await run().then(
       () => done && toast(done),
@@ -43,5 +46,6 @@ export function Action({ run, done, submit, ...rest }: ActionProps) {
     )
     setBusy(false)
   }
-  return <button type={submit ? 'submit' : 'button'} aria-busy={isBusy} onClick={press} {...rest} />
+  // With the `disabled` attribute, a button would lose the focus.
+  return <button ref={ref} type={submit ? 'submit' : 'button'} aria-disabled={disabled} aria-busy={isBusy} onClick={press} {...rest} />
 }

@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { Remote } from '../lib/api.js'
+import { useFocusFallback } from '../lib/focus.js'
 import { hrefWith } from '../lib/router.js'
 
 export type Tone = 'ok' | 'warn' | 'bad' | 'accent' | 'neutral'
@@ -85,6 +86,7 @@ export function Facts({ of, class: name = 'facts' }: { of: Readonly<Record<strin
 
 export function Dialog({ title, onClose, children }: Titled & { onClose(): void }) {
   const ref = useRef<HTMLDialogElement>(null)
+  useFocusFallback(ref, { toOpener: true })
   useLayoutEffect(() => ref.current?.showModal(), [])
   return (
     <dialog ref={ref} class="card" aria-label={title} onClose={onClose}>

@@ -1,9 +1,10 @@
 /** The panel for one object. */
 import type { ComponentType } from 'preact'
 import { useState } from 'preact/hooks'
-import type { ObjectDetails, Ref } from '../../../protocol/resources.js'
-import { Action } from '../../components/action.js'
-import { Badge, Card, Dialog, Loaded, Tabs } from '../../components/basics.js'
+import type { ObjectDetails, Ref, Seen } from '../../../protocol/resources.js'
+import { toast } from '../../components/action.js'
+import { Badge, Card, Loaded, Tabs } from '../../components/basics.js'
+import { Confirm } from '../../components/confirm.js'
 import { focusList } from '../../components/filter.js'
 import { useShortcuts } from '../../lib/keyboard.js'
 import { setParams, useRoute } from '../../lib/router.js'
@@ -14,7 +15,7 @@ import { Events, Overview, Owners } from './overview.js'
 import { Revisions } from './revisions.js'
 import { Scheduling } from './scheduling.js'
 import { Why } from './why.js'
-import { Yaml } from './yaml.js'
+import { Draft, Yaml } from './yaml.js'
 
 function tabsOf({ hasRevisions, containers }: ObjectDetails): Map<string, ComponentType<TabProps>> {
   return new Map(
@@ -41,6 +42,7 @@ export function ObjectPanel({ target }: { target: Ref }) {
   const [reveal, setReveal] = useState(false)
   const [version, setVersion] = useState(0)
   const remote = resourcesApi.useCall('object', { ...target, reveal }, { everyMs: 1_500, version })
+  const refresh = () => setVersion((count) => count + 1)
   useShortcuts({ Escape: close })
   const tools = (
     <>
@@ -50,7 +52,7 @@ export function ObjectPanel({ target }: { target: Ref }) {
           {reveal ? 'Hide values' : 'Reveal values'}
         </button>
       )}
-      {remote.data && <Delete target={target} kind={remote.data.kind} />}
+      {remote.data && <Delete target={target} object={remote.data} refresh={refresh} />}
       <button type="button" class="quiet" aria-label="Close the details" onClick={close}>
         ✕
       </button>
@@ -65,36 +67,33 @@ export function ObjectPanel({ target }: { target: Ref }) {
           return (
             <>
               <Tabs names={[...tabs.keys()]} current={tabs.has(tab) ? tab : 'Overview'} />
-              <Tab key={object.uid} target={target} object={object} reveal={reveal} refresh={() => setVersion(version + 1)} />
+              <Tab key={object.seen.uid} target={target} object={object} reveal={reveal} refresh={refresh} />
             </>
           )
         }}
       </Loaded>
+      {!remote.data && remote.error && <Draft target={target} reveal={reveal} refresh={refresh} />}
     </Card>
   )
 }
 
-function Delete({ target, kind }: { target: Ref; kind: string }) {
-  const [isAsking, setAsking] = useState(false)
-  const remove = () =>
-    resourcesApi
-      .call('delete', target)
-      .then(close)
-      .finally(() => setAsking(false))
+function Delete({ target, object, refresh }: Omit<TabProps, 'reveal'>) {
+  // The panel goes on updating behind the dialog.
+  const [seen, setSeen] = useState<Seen>()
+  const remove = async (seen: Seen) => {
+    await resourcesApi.call('delete', { ...target, seen }).finally(refresh)
+    toast(`Deleting ${target.name}`)
+    close()
+  }
   return (
     <>
-      <button type="button" class="danger" onClick={() => setAsking(true)}>
+      <button type="button" class="danger" onClick={() => setSeen(object.seen)}>
         Delete…
       </button>
-      {isAsking && (
-        <Dialog title={`Delete this ${kind}?`} onClose={() => setAsking(false)}>
-          <p>
-            <strong>{objectKey(target)}</strong> and the objects that belong to it will be deleted.
-          </p>
-          <Action class="danger end" done={`Deleting ${target.name}`} run={remove}>
-            Delete
-          </Action>
-        </Dialog>
+      {seen && (
+        <Confirm title={`Delete this ${object.kind}?`} verb="Delete" run={() => remove(seen)} onClose={() => setSeen(undefined)}>
+          <strong>{objectKey(target)}</strong> and the objects that belong to it will be deleted.
+        </Confirm>
       )}
     </>
   )

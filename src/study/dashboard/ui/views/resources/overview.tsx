@@ -1,7 +1,7 @@
 /** The tabs that every kind has, apart from YAML. */
 import type { ComponentChildren } from 'preact'
-import { useLayoutEffect, useState } from 'preact/hooks'
-import type { OwnerNode } from '../../../protocol/resources.js'
+import { useState } from 'preact/hooks'
+import type { OwnerNode, Seen } from '../../../protocol/resources.js'
 import { Action } from '../../components/action.js'
 import { Badge, Empty, Facts, Loaded } from '../../components/basics.js'
 import { age, count } from '../../lib/format.js'
@@ -44,17 +44,24 @@ export function Overview(props: TabProps) {
 }
 
 function Scale({ target, object, refresh }: TabProps) {
-  const [text, setText] = useState(String(object.replicas))
-  useLayoutEffect(() => setText(String(object.replicas)), [object.replicas])
-  const scale = () => resourcesApi.call('scale', { ...target, replicas: Number(text) }).then(refresh)
+  // `seen` is from when the typing began. After a conflict has been reported, the version on screen counts.
+  const [typed, setTyped] = useState<{ readonly text: string; readonly seen?: Seen }>()
+  const { text = String(object.replicas), seen = object.seen } = typed ?? {}
+  const isChanged = text !== '' && Number(text) !== object.replicas
+  const scale = async () => {
+    setTyped({ text })
+    await resourcesApi.call('scale', { ...target, seen, replicas: Number(text) }).finally(refresh)
+    setTyped(undefined)
+  }
   return (
     <form class="toolbar row">
       <label>
-        Replicas <input type="number" min="0" value={text} onInput={({ currentTarget }) => setText(currentTarget.value)} />
+        Replicas <input type="number" min="0" value={text} onInput={({ currentTarget }) => setTyped({ text: currentTarget.value, seen })} />
       </label>
-      <Action submit disabled={text === '' || Number(text) === object.replicas} done={`Scaled ${target.name} to ${text}`} run={scale}>
+      <Action submit disabled={!isChanged} done={`Scaled ${target.name} to ${text}`} run={scale}>
         Scale
       </Action>
+      {isChanged && <span class="muted">Currently {object.replicas}</span>}
     </form>
   )
 }

@@ -1,4 +1,4 @@
-import type { Ref, Revision } from '../../../protocol/resources.js'
+import type { History, Ref, Revision } from '../../../protocol/resources.js'
 import { Action } from '../../components/action.js'
 import { Badge, Empty, Loaded } from '../../components/basics.js'
 import { Diff } from '../../components/diff.js'
@@ -8,11 +8,11 @@ import { resourcesApi, type TabProps } from './model.js'
 export function Revisions({ target }: TabProps) {
   return (
     <Loaded remote={resourcesApi.useCall('revisions', target, { everyMs: 2_000 })}>
-      {([current, ...older]) =>
-        current ? (
+      {(history) =>
+        history.revisions.length > 0 ? (
           <div class="scroll">
-            {[current, ...older].map((one) => (
-              <Entry key={one.revision} target={target} entry={one} current={current} />
+            {history.revisions.map((one) => (
+              <Entry key={one.revision} target={target} entry={one} history={history} />
             ))}
           </div>
         ) : (
@@ -23,26 +23,28 @@ export function Revisions({ target }: TabProps) {
   )
 }
 
-function Entry({ target, entry, current }: { target: Ref; entry: Revision; current: Revision }) {
+function Entry({ target, entry, history }: { target: Ref; entry: Revision; history: History }) {
   const { revision, createdAt, images, template } = entry
+  const isCurrent = entry === history.revisions[0]
+  const rollBack = () => resourcesApi.call('rollback', { ...target, seen: history.seen, revision })
   return (
     <div class="section">
       <div class="row">
         <h3>Revision {revision}</h3>
         <span class="muted fill">created {age(createdAt)} ago</span>
-        {entry === current ? (
+        {isCurrent ? (
           <Badge tone="ok">current</Badge>
         ) : (
-          <Action done={`Rolled back to revision ${revision}`} run={() => resourcesApi.call('rollback', { ...target, revision })}>
+          <Action done={`Rolled back to revision ${revision}`} run={rollBack}>
             Roll back
           </Action>
         )}
       </div>
       <p class="mono">{images.join(', ')}</p>
-      {entry !== current && (
+      {!isCurrent && (
         <details>
           <summary class="muted">What a rollback changes</summary>
-          <Diff before={current.template} after={template} />
+          <Diff before={history.template} after={template} />
         </details>
       )}
     </div>

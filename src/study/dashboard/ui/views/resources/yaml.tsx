@@ -1,31 +1,30 @@
-import { useMemo, useState } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { messageOf } from '../../../../../base/errors.js'
-import type { Edit, Review } from '../../../protocol/resources.js'
+import type { Review } from '../../../protocol/resources.js'
 import { Action, toast } from '../../components/action.js'
 import { Notice } from '../../components/basics.js'
+import { Confirm } from '../../components/confirm.js'
 import { Diff } from '../../components/diff.js'
-import { Store, useStore } from '../../lib/store.js'
+import { isEdited, useDraft } from './drafts.js'
 import { resourcesApi, type TabProps } from './model.js'
 
 const highlightedLinesMax = 3_000
 
-/** Unsaved edits survive navigation. A Secret's masked and revealed forms have separate drafts. */
-const drafts = new Store<Readonly<Record<string, Edit | undefined>>>({})
-
-addEventListener('beforeunload', (event) => {
-  if (Object.values(drafts.value).some((draft) => draft?.edited !== draft?.original)) event.preventDefault()
-})
-
-export function Yaml({ target, object: { uid, yaml }, reveal, refresh }: TabProps) {
-  const key = `${uid} ${target.type} ${reveal}`
-  const draft = useStore(drafts)[key]
-  const setDraft = (next: Edit | undefined) => drafts.set({ ...drafts.value, [key]: next })
+export function Yaml({ target, object: { yaml }, reveal, refresh }: TabProps) {
+  const [draft, setDraft] = useDraft(target, reveal)
   const text = useMemo(() => highlight(yaml), [yaml])
-  if (draft) return <Editor draft={draft} reveal={reveal} setDraft={setDraft} refresh={refresh} />
+  const editButton = useRef<HTMLButtonElement>(null)
+  const isEditing = draft !== undefined
+  const wasEditing = useRef(isEditing)
+  useLayoutEffect(() => {
+    if (wasEditing.current) editButton.current?.focus()
+    wasEditing.current = isEditing
+  }, [isEditing])
+  if (isEditing) return <Draft target={target} reveal={reveal} refresh={refresh} />
   return (
     <>
       <div class="toolbar row">
-        <button type="button" onClick={() => setDraft({ ...target, original: yaml, edited: yaml })}>
+        <button ref={editButton} type="button" onClick={() => setDraft({ ...target, original: yaml, edited: yaml })}>
           Edit
         </button>
         <Action done="Copied" run={() => navigator.clipboard.writeText(yaml)}>
@@ -58,19 +57,19 @@ const focus = (element: HTMLTextAreaElement | null): void => {
   element?.focus()
 }
 
-function Editor({
-  draft,
-  reveal,
-  setDraft,
-  refresh,
-}: Pick<TabProps, 'reveal' | 'refresh'> & { draft: Edit; setDraft(draft: Edit | undefined): void }) {
+/** The editor of an object's unsaved edit, if it has one. */
+export function Draft({ target, reveal, refresh }: Omit<TabProps, 'object'>) {
+  const [draft, setDraft] = useDraft(target, reveal)
   const [{ review, problem }, setState] = useState<{ review?: Review; problem?: string }>({})
+  const [isAsking, setAsking] = useState(false)
+  if (!draft) return null
   const fail = (error: unknown) => setState({ problem: messageOf(error) })
   const dryRun = () => resourcesApi.call('review', { ...draft, reveal }).then((result) => setState({ review: result }), fail)
-  const save = async ({ resourceVersion }: Review) => {
-    await resourcesApi.call('save', { ...draft, resourceVersion })
+  const discard = () => setDraft(undefined)
+  const save = async ({ seen }: Review) => {
+    await resourcesApi.call('save', { ...draft, seen })
     toast(`Saved ${draft.name}`)
-    setDraft(undefined)
+    discard()
     refresh()
   }
   return (
@@ -78,10 +77,10 @@ function Editor({
       <div class="toolbar row">
         {review ? (
           <Action class="primary" disabled={review.before === review.after} run={() => save(review).catch(fail)}>
-            Save
+            {review.conflicts.length > 0 ? 'Overwrite' : 'Save'}
           </Action>
         ) : (
-          <Action class="primary" disabled={draft.edited === draft.original} run={dryRun}>
+          <Action class="primary" disabled={!isEdited(draft)} run={dryRun}>
             Review changes
           </Action>
         )}
@@ -91,11 +90,21 @@ function Editor({
           </button>
         )}
         {review && <span class="muted">Result of a server-side dry run</span>}
-        <button type="button" class="end" onClick={() => setDraft(undefined)}>
+        <button type="button" class="end" onClick={isEdited(draft) ? () => setAsking(true) : discard}>
           Discard
         </button>
       </div>
+      {isAsking && (
+        <Confirm title="Discard your edit?" verb="Discard" run={discard} onClose={() => setAsking(false)}>
+          Your changes to <strong>{draft.name}</strong> have not been saved.
+        </Confirm>
+      )}
       {problem && <Notice>{problem}</Notice>}
+      {review && review.conflicts.length > 0 && (
+        <Notice tone="warn">
+          {['Another client changed this object during your edit. Overwrite replaces its value of:', ...review.conflicts].join('\n• ')}
+        </Notice>
+      )}
       {review ? (
         <Diff before={review.before} after={review.after} />
       ) : (
