@@ -1,3 +1,4 @@
+import type { NamedFault } from '../../../faults/components.js'
 import type { ChaosEvent, ChaosResult } from '../../../faults/result.js'
 import type { NoParams } from './api.js'
 
@@ -25,6 +26,8 @@ export interface RunDetails extends RunSummary {
   /** Each step's fault in words, by the step's name. */
   readonly faults: Readonly<Record<string, string>>
   readonly events: readonly ChaosEvent[]
+  /** The faults that were still on when the plan had healed its own, or at its verdict. */
+  readonly stillOn: readonly NamedFault[]
   readonly latency: readonly LatencyPoint[]
   readonly writes: { readonly acknowledged: number; readonly failed: number }
   readonly result:

@@ -1,8 +1,8 @@
 /** The back end of the Chaos view. A run continues when its page is closed, and stops with the dashboard. */
 
-import type { Clock } from '../../../base/clock.js'
 import { CodedError } from '../../../base/errors.js'
 import { faultCatalog } from '../../../faults/catalog.js'
+import type { NamedFault } from '../../../faults/components.js'
 import { describeFault } from '../../../faults/plan/describe-fault.js'
 import { parsePlanText } from '../../../faults/plan/parse-plan.js'
 import type { Plan } from '../../../faults/plan/plan.js'
@@ -10,6 +10,7 @@ import { applicationFacts, applicationNotes } from '../../../faults/report/appli
 import type { ChaosEvent, ChaosResult } from '../../../faults/result.js'
 import type { Write } from '../../../faults/workload.js'
 import type { ChaosApi, LatencyPoint, RunDetails, RunSummary } from '../protocol/chaos.js'
+import { faultsInForce } from './health.js'
 import { type Backend, poll, type Routes, requireText } from './route.js'
 
 const runsMax = 10
@@ -21,9 +22,10 @@ class Run {
   readonly id: string
   readonly cancel = new AbortController()
   readonly #plan: Plan
-  readonly #clock: Clock
+  readonly #backend: Backend
   readonly #events: ChaosEvent[] = []
   readonly #latency = new Map<number, LatencyPoint>()
+  readonly #stillOn = new Set<NamedFault>()
   readonly #writes = { acknowledged: 0, failed: 0 }
   #startedAt: number
   /** The start on the monotonic clock, by which the plan runs. */
@@ -32,16 +34,17 @@ class Run {
   #result: ChaosResult | undefined
   #failure: unknown
 
-  constructor(id: string, plan: Plan, clock: Clock) {
+  constructor(id: string, plan: Plan, backend: Backend) {
     this.id = id
     this.#plan = plan
-    this.#clock = clock
-    this.#startedAt = clock.now()
-    this.#origin = clock.monotonic()
+    this.#backend = backend
+    this.#startedAt = backend.clock.now()
+    this.#origin = backend.clock.monotonic()
   }
 
   /** Resolves when the plan has begun. */
-  start({ cluster, signal }: Backend, text: string): Promise<void> {
+  start(text: string): Promise<void> {
+    const { cluster, signal } = this.#backend
     return new Promise((begun, reject) => {
       const { result } = cluster.chaos.run(text, {
         signal: AbortSignal.any([signal, this.cancel.signal]),
@@ -57,10 +60,12 @@ class Run {
 
   #addEvent(event: ChaosEvent): void {
     if (event.type === 'begun') {
-      this.#startedAt = this.#clock.now() - event.atMs
-      this.#origin = this.#clock.monotonic() - event.atMs
+      this.#startedAt = this.#backend.clock.now() - event.atMs
+      this.#origin = this.#backend.clock.monotonic() - event.atMs
     }
     if (event.type === 'phase' && event.phase === 'during') this.#workloadAtMs = event.atMs
+    const isHealed = event.type === 'ended' || (event.type === 'phase' && event.phase === 'healed')
+    if (isHealed) for (const fault of faultsInForce(this.#backend)) this.#stillOn.add(fault)
     if (event.type === 'probe' && event.ok) return
     if (this.#events.push(event) > eventsMax) this.#events.shift()
   }
@@ -85,10 +90,11 @@ class Run {
     return {
       ...this.summary(),
       durationMs: this.#plan.durationMs,
-      elapsedMs: this.#result?.lengthMs ?? Math.round(this.#clock.monotonic() - this.#origin),
+      elapsedMs: this.#result?.lengthMs ?? Math.round(this.#backend.clock.monotonic() - this.#origin),
       instantSteps: this.#plan.steps.filter(({ fault }) => !faultCatalog[fault.type].lasts).map(({ name }) => name),
       faults: Object.fromEntries(this.#plan.steps.map(({ name, fault }) => [name, describeFault(fault)])),
       events: this.#events,
+      stillOn: [...this.#stillOn],
       latency: [...this.#latency.values()].sort((a, b) => a.atMs - b.atMs),
       writes: this.#writes,
       result: this.#result && shortResult(this.#result),
@@ -126,9 +132,9 @@ export function chaosRoutes(backend: Backend): Routes<ChaosApi> {
     calls: {
       async start({ plan }) {
         if (isStarting || runs[0]?.summary().outcome === 'running') throw new CodedError('Conflict', 'A plan is already running')
-        const run = new Run(String(Number(runs[0]?.id ?? 0) + 1), parsePlanText(requireText(plan, 'plan')), backend.clock)
+        const run = new Run(String(Number(runs[0]?.id ?? 0) + 1), parsePlanText(requireText(plan, 'plan')), backend)
         isStarting = true
-        await run.start(backend, plan).finally(() => (isStarting = false))
+        await run.start(plan).finally(() => (isStarting = false))
         runs = [run, ...runs].slice(0, runsMax)
         return run.id
       },

@@ -1,35 +1,39 @@
 /** The state in the page's header. */
-import type { ClusterApi } from '../protocol/cluster.js'
+import { actorsIn } from '../protocol/actors.js'
+import type { ClusterApi, ClusterSummary } from '../protocol/cluster.js'
+import { faultsInForce, findUnresponsive } from './health.js'
 import { type Backend, poll, type Routes } from './route.js'
 
 const periodMs = 500
-const healthTimeoutMs = 2_000
 
-export function clusterRoutes({ cluster, parts, clock }: Backend): Routes<ClusterApi> {
-  let health = { apiResponds: true, storeResponds: true }
+export function clusterRoutes(backend: Backend): Routes<ClusterApi> {
+  const { cluster, parts, clock } = backend
+  let unresponsive: ClusterSummary['unresponsive']
   let isChecking = false
-  const checkApi = async (): Promise<void> => {
+  const checkHealth = async (): Promise<void> => {
     isChecking = true
-    const signal = AbortSignal.timeout(healthTimeoutMs)
-    const check = (name: string) => parts.https.request({ method: 'GET', path: `/livez/${name}` }, { signal }).catch(() => undefined)
-    const [api, store] = await Promise.all([check('ping'), check('etcd')])
-    health = { apiResponds: api !== undefined, storeResponds: store !== undefined && store.status !== 500 }
+    unresponsive = await findUnresponsive(backend)
     isChecking = false
   }
-  const summary = () => {
-    if (!isChecking) void checkApi()
-    const { name, runtime, state, chaos } = cluster
+  const summary = (): ClusterSummary => {
+    if (!isChecking) void checkHealth()
     return {
-      name,
-      runtime: runtime.name,
-      degraded: state === 'degraded',
-      ...health,
+      name: cluster.name,
+      runtime: cluster.runtime.name,
+      degraded: actorsIn(parts.supervisor.tree()).flatMap(({ name, state, degraded }) => (degraded || state === 'degraded' ? name : [])),
+      unresponsive,
       now: cluster.clock.now().getTime(),
-      ...chaos.active(),
+      ...cluster.chaos.active(),
+      inForce: faultsInForce(backend),
     }
   }
   return {
-    calls: { heal: async ({ id }) => void (await (id === undefined ? cluster.chaos.healAll() : cluster.chaos.heal(id))) },
+    calls: {
+      async heal({ id }) {
+        await (id === undefined ? cluster.chaos.healAll() : cluster.chaos.heal(id))
+        return faultsInForce(backend)
+      },
+    },
     streams: { summary: (_, signal) => poll(clock, periodMs, signal, summary) },
   }
 }

@@ -3,9 +3,10 @@ import './shell.css'
 import { useEffect, useErrorBoundary, useState } from 'preact/hooks'
 import { messageOf } from '../../../base/errors.js'
 import type { ClusterSummary } from '../protocol/cluster.js'
-import { Action, Toast } from './components/action.js'
+import { Action, Toast, toast } from './components/action.js'
 import { Badge, Dialog, Empty, Facts, Notice } from './components/basics.js'
-import { clusterApi, summary, unresponsive } from './lib/cluster.js'
+import { clusterApi, summary } from './lib/cluster.js'
+import { faultList, shortList } from './lib/format.js'
 import { useShortcuts } from './lib/keyboard.js'
 import { href, useRoute } from './lib/router.js'
 import { isRefused, signIn } from './lib/session.js'
@@ -68,16 +69,21 @@ function Header({ view }: { view: View | undefined }) {
   )
 }
 
-function Health({ cluster }: { cluster: ClusterSummary }) {
-  const component = unresponsive(cluster)
-  if (component) return <Badge tone="bad">{component} not responding</Badge>
-  return cluster.degraded ? <Badge tone="warn">Degraded</Badge> : <Badge tone="ok">Live</Badge>
+function Health({ cluster: { unresponsive, degraded, inForce } }: { cluster: ClusterSummary }) {
+  if (unresponsive) return <Badge tone="bad">{unresponsive} not responding</Badge>
+  if (degraded.length > 0) return <Badge tone="warn">Degraded: {shortList(degraded)}</Badge>
+  return inForce.length > 0 ? <Badge tone="warn">Faults on</Badge> : <Badge tone="ok">Live</Badge>
 }
 
-const shortList = (names: readonly string[]): string => (names.length > 3 ? `${names[0]} and ${names.length - 1} others` : names.join(', '))
+async function healAll(): Promise<void> {
+  const left = await clusterApi.call('heal', {})
+  if (left.length === 0) toast('Healed all faults')
+  else toast(`Still on: ${faultList(left)}. A hang ends when its actor is killed or restarted`, 'bad')
+}
 
-function ActiveFaults({ cluster: { faults, plans } }: { cluster: ClusterSummary }) {
-  if (faults.length + plans.length === 0) return null
+function ActiveFaults({ cluster: { faults, plans, inForce } }: { cluster: ClusterSummary }) {
+  if (inForce.length + plans.length === 0) return null
+  const others = inForce.filter(({ id }) => !faults.some((one) => one.id === id))
   return (
     <section class="faults row warn" aria-label="Active faults">
       <strong>Active faults</strong>
@@ -88,7 +94,8 @@ function ActiveFaults({ cluster: { faults, plans } }: { cluster: ClusterSummary 
         </Action>
       ))}
       {plans.length > 0 && <span>Plan {plans.join(', ')}</span>}
-      <Action class="primary end" done="Healed all faults" run={() => clusterApi.call('heal', {})}>
+      <span>{faultList(others)}</span>
+      <Action class="primary end" run={healAll}>
         Heal all
       </Action>
     </section>

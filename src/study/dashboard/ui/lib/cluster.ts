@@ -6,9 +6,3 @@ export const clusterApi = apiClient<ClusterApi>('cluster')
 
 /** The header keeps it current. */
 export const summary = new Store<ClusterSummary | undefined>(undefined)
-
-/** The component that keeps requests from succeeding. */
-export function unresponsive({ apiResponds, storeResponds }: ClusterSummary): 'API server' | 'Store' | undefined {
-  if (!apiResponds) return 'API server'
-  return storeResponds ? undefined : 'Store'
-}

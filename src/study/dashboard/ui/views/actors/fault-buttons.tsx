@@ -1,6 +1,7 @@
 import type { ActorAction } from '../../../protocol/actors.js'
 import { Action } from '../../components/action.js'
 import { clusterApi } from '../../lib/cluster.js'
+import { plural } from '../../lib/format.js'
 import { actorsApi, faultsOn, type Identity } from './model.js'
 
 const actions: readonly { action: ActorAction; label: string; done: string; title: string }[] = [
@@ -27,7 +28,7 @@ export function FaultButtons({ actor }: { actor: Identity }) {
           {label}
         </Action>
       ))}
-      <Action class={faults.length > 0 ? 'primary' : ''} disabled={faults.length === 0} done={`Healed ${name}`} run={heal}>
+      <Action class={faults.length > 0 ? 'primary' : ''} disabled={faults.length === 0} done={`Healed ${plural(faults.length, 'fault')} of ${name}`} run={heal}>
         Heal
       </Action>
     </div>

@@ -27,7 +27,9 @@ export function arePartitioned(one: Identity, other: Identity): boolean {
 }
 
 export function faultLabel(actor: Identity): string | undefined {
-  const type = faultsOn(actor)[0]?.fault.type
+  const { faults = [], inForce = [] } = summary.value ?? {}
+  const ofPlan = inForce.find(({ id, targets }) => targets.includes(actor.name) && !faults.some((one) => one.id === id))
+  const type = faultsOn(actor)[0]?.fault.type ?? ofPlan?.type
   return type === 'pause' ? 'paused' : type === 'partition' ? 'partitioned' : type
 }
 

@@ -5,7 +5,7 @@ import type { ChaosApi, RunDetails, RunSummary } from '../../../protocol/chaos.j
 import { Action } from '../../components/action.js'
 import { Badge, Card, Empty, Facts, Loaded, Notice, type Tone } from '../../components/basics.js'
 import { apiClient } from '../../lib/api.js'
-import { count, duration, timeOfDay } from '../../lib/format.js'
+import { count, duration, faultList, timeOfDay } from '../../lib/format.js'
 import { hrefWith, setParams, useRoute } from '../../lib/router.js'
 import { Store, useStore } from '../../lib/store.js'
 import { examples } from './examples.js'
@@ -17,8 +17,8 @@ const draft = new Store(sessionStorage.getItem('troupe.plan') ?? Object.values(e
 draft.subscribe(() => sessionStorage.setItem('troupe.plan', draft.value))
 
 const outcomes: Readonly<Record<RunSummary['outcome'], { tone: Tone; text: string }>> = {
-  running: { tone: 'accent', text: 'Running. The verdict follows when the faults are healed and the cluster has had time to recover.' },
-  passed: { tone: 'ok', text: 'Passed. No acknowledged write was lost, the checks held, and the cluster recovered.' },
+  running: { tone: 'accent', text: 'Running. The verdict follows when the plan has ended and the cluster has had time to recover.' },
+  passed: { tone: 'ok', text: 'Passed. No acknowledged write was lost, and the checks held.' },
   failed: { tone: 'bad', text: 'Failed.' },
   inconclusive: { tone: 'warn', text: 'Inconclusive. Nothing failed, but the plan did not take full effect.' },
   aborted: { tone: 'neutral', text: 'Aborted.' },
@@ -122,9 +122,11 @@ function Run({ id }: { id: string }) {
   )
 }
 
-function Verdict({ run: { name, outcome, elapsedMs, writes, result } }: { run: RunDetails }) {
+function Verdict({ run: { name, outcome, elapsedMs, writes, stillOn, result } }: { run: RunDetails }) {
   const { tone, text } = outcomes[outcome]
   const unsafe = result?.verdict.within === 'unsafe' ? ['The plan has faults that the cluster is not designed to survive.'] : []
+  const unhealed = stillOn.length > 0 ? [`Still on after the plan: ${faultList(stillOn)}. This run does not show a full recovery.`] : []
+  const lines = [text, ...unhealed, ...(result?.verdict.reasons ?? []), ...unsafe, ...(result?.notes ?? [])]
   const facts = {
     Elapsed: duration(elapsedMs),
     'Writes acknowledged': count(writes.acknowledged),
@@ -138,7 +140,7 @@ function Verdict({ run: { name, outcome, elapsedMs, writes, result } }: { run: R
   ]
   return (
     <Card title="Verdict" class="chaos-verdict" tools={<span class="muted">{name}</span>}>
-      <Notice tone={tone}>{[text, ...(result?.verdict.reasons ?? []), ...unsafe, ...(result?.notes ?? [])].join('\n• ')}</Notice>
+      <Notice tone={tone === 'ok' && stillOn.length > 0 ? 'warn' : tone}>{lines.join('\n• ')}</Notice>
       {application.length > 0 && (
         <div class="pad">
           <p class="muted">Your application</p>

@@ -6,7 +6,7 @@ import type { RunDetails } from '../../../protocol/chaos.js'
 import { Card } from '../../components/basics.js'
 import { Log } from '../../components/log.js'
 import { area, axis, Plot } from '../../components/plot.js'
-import { duration } from '../../lib/format.js'
+import { duration, faultList } from '../../lib/format.js'
 import { themeValue } from '../../lib/theme.js'
 
 /** The plot and the lanes share these margins. */
@@ -99,7 +99,7 @@ export function Timeline({ run }: { run: RunDetails }) {
   )
 }
 
-function describe(event: ChaosEvent, { instantSteps, faults }: RunDetails): string | false {
+function describe(event: ChaosEvent, { instantSteps, faults, stillOn }: RunDetails): string | false {
   switch (event.type) {
     case 'begun':
       return `Started ${event.plan}`
@@ -112,7 +112,8 @@ function describe(event: ChaosEvent, { instantSteps, faults }: RunDetails): stri
     case 'probe':
       return !event.ok && `Probe ${event.probe} failed: ${event.found}`
     case 'phase':
-      return event.phase === 'healed' && 'All faults are healed; waiting for recovery'
+      if (event.phase !== 'healed') return false
+      return stillOn.length > 0 ? `The steps have ended. Still on: ${faultList(stillOn)}` : 'The steps have ended; waiting for recovery'
     case 'ended':
       return `Verdict: ${event.verdict.outcome}`
     default:

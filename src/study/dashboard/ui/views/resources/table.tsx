@@ -3,7 +3,7 @@ import type { Kind, Row } from '../../../protocol/resources.js'
 import { Card, Empty, Loaded, Notice } from '../../components/basics.js'
 import { Filter } from '../../components/filter.js'
 import { List } from '../../components/list.js'
-import { summary, unresponsive } from '../../lib/cluster.js'
+import { summary } from '../../lib/cluster.js'
 import { age, count, plural } from '../../lib/format.js'
 import { setParams, useRoute } from '../../lib/router.js'
 import { useStore } from '../../lib/store.js'
@@ -27,8 +27,7 @@ export function ObjectTable({ type, kind, namespace }: { type: string; kind: Kin
   const isNamespaced = kind?.namespaced === true
   const fields = useMemo(() => (table ? fieldsOf(table, isNamespaced && !namespace) : []), [table, isNamespaced])
   const rows = useMemo(() => arrange([...(table?.rows.values() ?? [])], fields, q, sort), [fields, q, sort])
-  const cluster = useStore(summary)
-  const missing = cluster && unresponsive(cluster)
+  const missing = useStore(summary)?.unresponsive
   const tools = (
     <>
       {table && (
