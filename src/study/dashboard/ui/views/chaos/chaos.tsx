@@ -4,17 +4,20 @@ import { messageOf } from '../../../../../base/errors.js'
 import type { ChaosApi, RunDetails, RunSummary } from '../../../protocol/chaos.js'
 import { Action } from '../../components/action.js'
 import { Badge, Card, Empty, Facts, Loaded, Notice, type Tone } from '../../components/basics.js'
+import { Confirm } from '../../components/confirm.js'
 import { apiClient } from '../../lib/api.js'
 import { count, duration, faultList, timeOfDay } from '../../lib/format.js'
 import { hrefWith, setParams, useRoute } from '../../lib/router.js'
-import { Store, useStore } from '../../lib/store.js'
+import { useStore } from '../../lib/store.js'
+import { askBeforeLeaving, keptStore } from '../../lib/unsaved.js'
 import { examples } from './examples.js'
 import { EventLog, Timeline } from './timeline.js'
 
 const chaosApi = apiClient<ChaosApi>('chaos')
 
-const draft = new Store(sessionStorage.getItem('troupe.plan') ?? Object.values(examples)[0] ?? '')
-draft.subscribe(() => sessionStorage.setItem('troupe.plan', draft.value))
+const draft = keptStore('troupe.typed-plan', Object.values(examples)[0] ?? '')
+const isOwn = (plan: string): boolean => plan.trim() !== '' && !Object.values(examples).includes(plan)
+askBeforeLeaving(() => isOwn(draft.value))
 
 const outcomes: Readonly<Record<RunSummary['outcome'], { tone: Tone; text: string }>> = {
   running: { tone: 'accent', text: 'Running. The verdict follows when the plan has ended and the cluster has had time to recover.' },
@@ -62,6 +65,8 @@ export function ChaosView() {
 function PlanEditor({ running }: { running: RunSummary | undefined }) {
   const plan = useStore(draft)
   const [problem, setProblem] = useState('')
+  const [replacement, setReplacement] = useState<string>()
+  const choose = (example = plan) => (isOwn(plan) ? setReplacement(example) : draft.set(example))
   const start = () => {
     setProblem('')
     return chaosApi.call('start', { plan }).then(
@@ -84,7 +89,7 @@ function PlanEditor({ running }: { running: RunSummary | undefined }) {
         <select
           aria-label="Example"
           value={Object.keys(examples).find((title) => examples[title] === plan) ?? ''}
-          onChange={({ currentTarget }) => draft.set(examples[currentTarget.value] ?? plan)}
+          onChange={({ currentTarget }) => choose(examples[currentTarget.value])}
         >
           <option value="" disabled>
             Replace with an example…
@@ -102,6 +107,11 @@ function PlanEditor({ running }: { running: RunSummary | undefined }) {
         onInput={({ currentTarget }) => draft.set(currentTarget.value)}
       />
       {problem && <Notice>{problem}</Notice>}
+      {replacement && (
+        <Confirm title="Replace your plan?" verb="Replace" run={() => draft.set(replacement)} onClose={() => setReplacement(undefined)}>
+          The example replaces what you have typed.
+        </Confirm>
+      )}
     </Card>
   )
 }

@@ -1,40 +1,19 @@
 /** The Trace view: records the cluster's messages and shows them in the trace viewer. */
-import { useLayoutEffect, useRef } from 'preact/hooks'
-import { nameCreatedObjects } from '../../../../../kernel/trace/created.js'
-import type { TraceFile, TraceHeader, TraceRecord } from '../../../../../kernel/trace/event.js'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import type { TraceFile } from '../../../../../kernel/trace/event.js'
 import { formatTrace } from '../../../../../kernel/trace/file.js'
-import { unpackTrace } from '../../../../../kernel/trace/pack.js'
 import { TraceViewer } from '../../../../../kernel/trace/viewer/viewer.js'
-import { type TraceApi, traceRecordsMax } from '../../../protocol/trace.js'
+import { traceRecordsMax } from '../../../protocol/trace.js'
+import { Action } from '../../components/action.js'
 import { Card, Empty, Notice } from '../../components/basics.js'
-import { apiClient } from '../../lib/api.js'
-import { Store, useStore } from '../../lib/store.js'
+import { Confirm } from '../../components/confirm.js'
+import { count, plural } from '../../lib/format.js'
+import { useStore } from '../../lib/store.js'
+import { followRecording, recording, traceApi } from './recording.js'
 
-interface Recording {
-  /** Set while it runs. */
-  readonly stop?: () => void
-  /** Undefined until the server has started to record. */
-  readonly count?: number
-  readonly file?: TraceFile | undefined
-  readonly error?: string | undefined
-}
-
-const api = apiClient<TraceApi>('trace')
-/** Outlives the view, so that the user can act in another view while it runs. */
-const recording = new Store<Recording>({})
-
-function record(): void {
-  const records: TraceRecord[] = []
-  let header: TraceHeader | undefined
-  const send = api.open('record', {}, new AbortController().signal, {
-    item(packed) {
-      header = packed.header
-      for (const one of unpackTrace(packed).records) records.push(one)
-      recording.set({ ...recording.value, count: records.length })
-    },
-    end: (error) => recording.set({ file: header && nameCreatedObjects({ header, records }), error: error?.message }),
-  })
-  recording.set({ stop: () => send({}) })
+async function record(replaces?: number): Promise<void> {
+  await traceApi.call('start', { replaces })
+  followRecording()
 }
 
 function save(file: TraceFile): void {
@@ -44,7 +23,16 @@ function save(file: TraceFile): void {
 }
 
 export function TraceView() {
-  const { stop, count, file, error } = useStore(recording)
+  useLayoutEffect(followRecording, [])
+  const current = useStore(recording)
+  const [replaced, setReplaced] = useState<number>()
+  const file = current?.file
+  const isRunning = current !== undefined && !file
+  const press = async () => {
+    if (isRunning) await traceApi.call('stop', {})
+    else if (current) setReplaced(current.id)
+    else await record()
+  }
   const tools = (
     <div class="row tight end">
       {file && (
@@ -52,24 +40,28 @@ export function TraceView() {
           Save
         </button>
       )}
-      <button type="button" class="primary" onClick={stop ?? record}>
-        {stop ? 'Stop' : 'Record'}
-      </button>
+      <Action class="primary" run={press}>
+        {isRunning ? 'Stop' : 'Record'}
+      </Action>
     </div>
   )
-  const progress = count === undefined ? 'Starting…' : `Recording: ${count.toLocaleString('en')} events`
   return (
     <Card title="Trace" class="fill" tools={tools}>
-      {error && <Notice>The recording ended early: {error}</Notice>}
+      {current?.isOnlyCopy && <Notice>The connection to the dashboard was lost. Press Save to keep what was recorded until then.</Notice>}
       {file && file.records.length >= traceRecordsMax && (
-        <Notice tone="warn">The recording ended at its limit of {traceRecordsMax.toLocaleString('en')} events.</Notice>
+        <Notice tone="warn">The recording ended at its limit of {count(traceRecordsMax)} events.</Notice>
       )}
       {file ? (
-        <Viewer file={file} />
+        <Viewer key={current.id} file={file} />
       ) : (
-        <Empty title={stop ? progress : 'No recording'}>
-          {stop ? 'Use the cluster' : 'Press Record, use the cluster'} with kubectl or in another view, and then press Stop.
+        <Empty title={current ? `Recording: ${plural(current.count, 'event')}` : 'No recording'}>
+          {current ? 'Use the cluster' : 'Press Record, use the cluster'} with kubectl or in another view, and then press Stop.
         </Empty>
+      )}
+      {replaced !== undefined && (
+        <Confirm title="Replace this recording?" verb="Replace" run={() => record(replaced)} onClose={() => setReplaced(undefined)}>
+          The dashboard keeps one recording for all tabs. To keep this one, cancel and press Save.
+        </Confirm>
       )}
     </Card>
   )
