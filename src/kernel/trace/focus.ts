@@ -6,8 +6,9 @@ import { raftMessages } from './raft-roles.js'
 import { topicOf } from './topic.js'
 
 const lanesMax = 6
+/** In a live trace, clients that only read are added up to this many lanes. */
 const liveLanesMax = 8
-/** A user's system of up to this many actors is shown whole. */
+/** Up to this many of a user's actors, or of a live trace's writers, are all shown. */
 const systemLanesMax = 16
 /** How many messages on each side of an incident decide which actors are involved. */
 const nearbyMessages = 60
@@ -75,8 +76,9 @@ export function opensWithRaftFolded({ header, records }: TraceFile): boolean {
 function apiActors(records: readonly TraceRecord[], index: number): string[] {
   const writes = records.slice(Math.max(0, index)).filter(isWrite)
   const calls = writes.length > 0 ? [] : records.filter(({ type, method }) => type === 'call' && method === 'request')
-  const ends = [...writes, ...records.filter(isOutside), ...calls].flatMap(({ actor, peer = actor }) => [actor, peer])
-  return [...new Set(ends)].slice(0, liveLanesMax)
+  const endsOf = (messages: readonly TraceRecord[]) => new Set(messages.flatMap(({ actor, peer = actor }) => [actor, peer]))
+  const lanes = Math.max(liveLanesMax, Math.min(systemLanesMax, endsOf(writes).size))
+  return [...endsOf([...writes, ...records.filter(isOutside), ...calls])].slice(0, lanes)
 }
 
 /** What the reader has chosen to see. By default, everything. */

@@ -4,8 +4,8 @@
 import { isMessage, summaryOf, type TraceRecord, userRole } from '../event.js'
 import { changesIn } from '../states.js'
 import { briefValue, withRest } from '../telling-fields.js'
-import { type Part, rowText } from './row-text.js'
-import { ellipsize, font, type Scene } from './scene.js'
+import { foldText, type Part, rowText } from './row-text.js'
+import { ellipsize, font, type LabelScene, type Scene } from './scene.js'
 
 interface Detail {
   readonly fields: number
@@ -14,9 +14,10 @@ interface Detail {
   readonly hasBefore: boolean
 }
 
+const fullDetail: Detail = { fields: 3, valueChars: 48, hasBefore: true }
 /** The levels of detail, most detailed first. A label uses the first level that fits. */
 const details: readonly Detail[] = [
-  { fields: 3, valueChars: 48, hasBefore: true },
+  fullDetail,
   { fields: 3, valueChars: 48, hasBefore: false },
   ...[3, 2, 1].map((fields) => ({ fields, valueChars: 20, hasBefore: false })),
 ]
@@ -27,7 +28,7 @@ const details: readonly Detail[] = [
 const routeWidthMin = { own: 400, cluster: 560 }
 const gap = 6
 
-function changeText({ model }: Scene, record: TraceRecord, i: number, { fields, valueChars, hasBefore }: Detail): string {
+function changeText({ model }: LabelScene, record: TraceRecord, i: number, { fields, valueChars, hasBefore }: Detail): string {
   const state = model.run.states.byEvent.get(i)
   const isFirstStart = record.kind === 'started' && record.incarnation <= 1 && record.detail === userRole
   const changes = state && !isFirstStart ? changesIn(state) : []
@@ -38,7 +39,7 @@ function changeText({ model }: Scene, record: TraceRecord, i: number, { fields, 
   return withRest(texts, changes.length)
 }
 
-function messageParts({ model, palette }: Scene, record: TraceRecord, i: number, content: string, hasRoute: boolean): Part[] {
+function messageParts({ model, palette }: LabelScene, record: TraceRecord, i: number, content: string, hasRoute: boolean): Part[] {
   const { kind, actor, peer, type = 'cast', method = type } = record
   const name = type === 'result' ? `${method} ↩` : type === 'failure' ? `${method} failed` : method
   const soft = palette.of('soft')
@@ -53,18 +54,27 @@ function messageParts({ model, palette }: Scene, record: TraceRecord, i: number,
   ]
 }
 
-function partsOf(scene: Scene, record: TraceRecord, i: number, detail: Detail, hasRoute: boolean): Part[] {
+function partsOf(scene: LabelScene, record: TraceRecord, i: number, detail: Detail, hasRoute: boolean): Part[] {
   const { model, palette } = scene
   const change = { text: changeText(scene, record, i, detail), colour: palette.of('ink'), background: palette.of('change') }
   // What a crash erased matters more than its reason, which is in the panel.
   if (change.text && record.kind === 'crashed') return [{ text: `${record.actor} crashed`, colour: palette.of('bad'), weight: 600 }, change]
-  if (!model.hasValues || !isMessage(record) || model.folds.has(i)) return [...rowText(scene, record, i, hasRoute), change]
+  if (!model.hasValues || !isMessage(record)) return [...rowText(scene, record, hasRoute), change]
   const content = record.value ? model.tellingFields.format(record, detail.fields, detail.valueChars) : summaryOf(record)
   // The label of the send already shows a received message's content, so the content is left out here if there is a change to show.
   return [...messageParts(scene, record, i, change.text && record.kind === 'received' ? '' : content, hasRoute), change]
 }
 
+/** An event's label as it reads where there is room for all of it. */
+export function labelText(scene: LabelScene, record: TraceRecord, i: number): string {
+  return partsOf(scene, record, i, fullDetail, true)
+    .flatMap(({ text }) => text.trim() || [])
+    .join(' ')
+}
+
 function fittingParts(pen: CanvasRenderingContext2D, scene: Scene, record: TraceRecord, i: number, room: number): Part[] {
+  const folded = scene.model.folds.get(i)
+  if (folded) return [foldText(scene, record, folded)]
   const sizeOf = ({ text, weight }: Part): number => {
     pen.font = font(12, weight)
     return pen.measureText(text.slice(0, 300)).width + gap

@@ -2,15 +2,13 @@
  * The viewer's model: which records pass the filters and become rows, where each row is on the vertical axis, and which arrows cross a
  * range of rows. It uses plain arrays and no DOM, so that it scales to 50,000 events.
  */
-import { isMessage, type TraceRecord, titleOf } from '../event.js'
+import { isMessage, type TraceRecord } from '../event.js'
 import { isHeartbeat, isIncident, isRaft, isUserSystem, opensWithRaftFolded } from '../focus.js'
 import { type RoleChange, raftRoles } from '../raft-roles.js'
 import type { Run } from '../run.js'
 import { type Span, spansOf } from '../spans.js'
-import { formatStateChange } from '../states.js'
 import { TellingFields } from '../telling-fields.js'
 import { topicOf } from '../topic.js'
-import { inlineValue } from '../value.js'
 import { rowHeight } from './layout.js'
 
 export interface Filter {
@@ -135,7 +133,6 @@ export class Model {
   columns: readonly number[] = []
   /** For each block of rows, the receives below it whose send is in or above it. */
   #crossing: number[][] = []
-  readonly #texts: (string | undefined)[] = []
 
   constructor(run: Run, filter = defaultFilter(run)) {
     const roles = raftRoles(run.records)
@@ -196,19 +193,6 @@ export class Model {
     for (let row = firstRow; row < (block + 1) * rowsPerBlock && row < this.rows.length; row++)
       if (touches(row)) found.push(this.rows[row] as number)
     return found
-  }
-
-  /** Returns a record's searchable text, in lower case. */
-  textOf(record: number): string {
-    const one = this.run.records[record] as TraceRecord
-    this.#texts[record] ??= [
-      `${one.actor}#${one.incarnation} ${titleOf(one)} ${one.detail ?? ''} ${one.request ?? ''} ${one.objects?.join(' ') ?? ''}`,
-      inlineValue(one.value ?? '{}'),
-      formatStateChange(this.run.states.byEvent.get(record)),
-    ]
-      .join(' ')
-      .toLowerCase()
-    return this.#texts[record]
   }
 
   /** Returns the row in which this row's message was sent, or -1 if there is no such visible row. */

@@ -1,7 +1,7 @@
 /** The text of a row. It is shortened for reading; the panel shows the record as it is. */
 import { isMessage, type TraceRecord, titleOf } from '../event.js'
 import { isIncident, isRaft } from '../focus.js'
-import { colourOfLife, type Scene } from './scene.js'
+import { colourOfLife, type LabelScene } from './scene.js'
 
 export interface Part {
   readonly text: string
@@ -31,15 +31,16 @@ function lifecycleText(record: TraceRecord): string {
   return `${actor} ${titleOf(record).replace('fault: over:', 'healed:').replace('killed: killed', 'killed')}`
 }
 
-export function rowText({ model, palette }: Scene, record: TraceRecord, i: number, hasRoute: boolean): Part[] {
-  const { kind, actor, peer, type = 'cast', request = '', objects } = record
+/** The row that stands for `length` events, of which `record` is the first. */
+export function foldText({ model, palette }: LabelScene, record: TraceRecord, length: number): Part {
+  const what = record.objects ? 'Lease' : model.filter.foldsRaft && isRaft(record) ? 'Raft' : 'heartbeat'
+  return { text: `⋯ ${length.toLocaleString('en')} ${what} events folded`, colour: palette.of('soft') }
+}
+
+export function rowText({ model, palette }: LabelScene, record: TraceRecord, hasRoute: boolean): Part[] {
+  const { kind, actor, peer, type = 'cast', request = '' } = record
   const soft = palette.of('soft')
   const ink = palette.of('ink')
-  const folded = model.folds.get(i)
-  if (folded) {
-    const what = objects ? 'Lease' : model.filter.foldsRaft && isRaft(record) ? 'Raft' : 'heartbeat'
-    return [{ text: `⋯ ${folded.toLocaleString('en')} ${what} events folded`, colour: soft }]
-  }
   if (!isMessage(record))
     return [{ text: lifecycleText(record), colour: colourOfLife(palette, kind), weight: isIncident(record) ? 600 : 400 }]
   const [name, rest] = summarize(record)

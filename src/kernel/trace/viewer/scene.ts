@@ -19,6 +19,9 @@ export function readPalette(swatch: HTMLElement): Palette {
   return { of: (name) => known.get(name) ?? resolve(name) }
 }
 
+/** What a label's text and colours depend on. */
+export type LabelScene = Pick<Scene, 'model' | 'palette'>
+
 export interface Scene {
   readonly model: Model
   readonly palette: Palette

@@ -19,6 +19,7 @@ import { drawMap } from './minimap.js'
 import { Model } from './model.js'
 import { type PanelActions, showDetails, showFilters, showStatus } from './panel.js'
 import { type Palette, readPalette } from './scene.js'
+import { findRecords } from './search.js'
 import { viewerStyle } from './style.js'
 import { Viewport } from './viewport.js'
 
@@ -230,9 +231,9 @@ export class TraceViewer implements Commands, PanelActions {
 
   /** Searches the whole run. While typing it jumps only among visible events, so that half a word does not lift the filters. */
   search(jump = true): void {
-    const words = this.#element<HTMLInputElement>('search').value.trim().toLowerCase()
+    const words = this.#element<HTMLInputElement>('search').value.trim()
     const model = this.#model
-    const found = words === '' ? [] : [...model.run.records.keys()].filter((i) => model.textOf(i).includes(words))
+    const found = words === '' ? [] : findRecords({ model, palette: this.#palette }, words)
     this.#matches = new Set(found)
     this.#element<HTMLButtonElement>('search-next').disabled = this.#element<HTMLButtonElement>('search-previous').disabled =
       found.length === 0
