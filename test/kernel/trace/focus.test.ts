@@ -54,6 +54,12 @@ t.test('a violation involves the actors that handled the object it names', async
   t.same(involvedActors({ header: {}, records }, records.length - 1), ['scheduler', 'apiserver'])
 })
 
+t.test('a live trace opens with every writer, however late it writes', async (t) => {
+  const writers = [...Array.from({ length: 7 }, (_, i) => `controller-${i}`), 'kubelet-node-1', 'kubelet-node-2', 'kubelet-node-3']
+  const records = writers.map((actor) => ({ kind: 'sent', type: 'call', actor, peer: 'apiserver', detail: 'PATCH /api/v1/pods/web' }))
+  t.same([...involvedActors({ header: { source: 'cluster' }, records }, 0)].sort(), ['apiserver', ...writers])
+})
+
 t.test('a fault that was recorded ahead of a late batch is shown at its own time', async (t) => {
   const records = Object.entries({ fault: 2, sent: 1, crashed: 3 }).map(([kind, at]) => ({ kind, at, actor: 'a', slot: 0, clock: [1] }))
   t.same(

@@ -113,6 +113,7 @@ t.test('an outside client is recorded', { timeout }, async (t) => {
 
 t.test('the dashboard records a trace, which opens on Kubernetes events', { skip: withoutChromium, timeout }, async (t) => {
   const { page, problems, screenshot } = await openPage(t)
+  await page.setViewportSize({ width: 1366, height: 768 })
   await page.goto((await startDashboard(cluster)).url)
   const click = (name, role = 'button') => page.getByRole(role, { name, exact: true }).click()
   await click('Trace', 'link')
@@ -128,11 +129,17 @@ t.test('the dashboard records a trace, which opens on Kubernetes events', { skip
   await until('it is recorded', () => recorded.some(isBinding) && recorded.some(({ method }) => method === 'raft'))
   stop()
   await click('Trace', 'link')
+  await page.reload()
   await click('Stop')
+  await click('Record')
+  await click('Cancel')
+  await page.reload()
   t.match(await page.locator('#details').textContent(), /POST \S+\/deployments.*Follow deployments\/default\/shop.*kubectl \(/)
   const lanes = await page.locator('#actors label:has(:checked)').allTextContents()
   t.match(lanes.join(), /kubectl.*apiserver.*scheduler/)
   t.notMatch(lanes.join(), 'store-')
+  await page.getByLabel('Search events').fill('POST pods/default/shop')
+  t.match(await page.locator('#found').textContent(), /^\d+ of [1-9]/, 'the search finds the text of a row')
   await screenshot('trace')
 
   const status = page.locator('#status')
