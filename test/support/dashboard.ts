@@ -37,3 +37,14 @@ export async function openDashboard(t, options = {}) {
   const visit = (route: string) => browser.page.goto(new URL(`#/${route}`, dashboard.url).href)
   return { ...browser, cluster, dashboard, visit }
 }
+
+/** The usual steps on a dashboard's page. */
+export function stepsOn(page) {
+  return {
+    region: (name) => page.getByRole('region', { name, exact: true }),
+    click: (name, within = page) => within.getByRole('button', { name, exact: true }).click(),
+    tab: (name) => page.getByRole('navigation', { name: 'Details' }).getByRole('link', { name }).click(),
+    see: (text, within = page) => within.getByText(text).first().waitFor(),
+    rows: () => page.getByRole('listbox').getByRole('option'),
+  }
+}

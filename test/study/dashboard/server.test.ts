@@ -131,10 +131,11 @@ t.test('Secret values reach the page only on request', async (t) => {
     t.match(response, 'login')
     t.notMatch(response, new RegExp(`swordfish|${btoa('swordfish')}`))
   }
+  t.strictSame(review.conflicts, [], 'a masked value is no conflict')
   t.match(refusal, 'unknown field "typo"')
   t.match(review.after, /password: \(hidden, changed\)\s+user: \(hidden\)/)
   await t.rejects(call('resources/review', await editOf(target, 'user:', 'renamed:')), /"renamed" is a new key/)
-  await call('resources/save', { ...edit, resourceVersion: review.resourceVersion })
+  await call('resources/save', { ...edit, seen: review.seen })
   t.strictSame((await call('resources/object', { ...target, reveal: true })).secret, { ...stringData, password: 'swordfish-2' })
   t.strictSame((await cluster.client.get('secret/login')).metadata.annotations, annotations, 'no placeholder is stored')
 })
@@ -151,12 +152,92 @@ t.test("an edit keeps other writers' fields and saves only what was reviewed", a
   await t.rejects(call('resources/review', { ...edit, edited: 'a: [' }), /yaml: line/)
 })
 
+t.test("an edit of a container keeps another client's image, and a review names what both changed", async (t) => {
+  const named = (image, workingDir) => ({ containers: [{ name: 'main', image, workingDir }] })
+  await cluster.apply(deployment('shared', 0, named('app:1', '/old')))
+  const target = ref('deployments.apps', 'shared')
+  await cluster.waitFor('deployment/shared', 'Available')
+  const edit = await editOf(target, 'workingDir: /old', 'workingDir: /mine')
+  await cluster.apply(deployment('shared', 0, named('app:2', '/old')))
+  t.match(await call('resources/review', edit), { after: /image: app:2.*workingDir: \/mine/s, conflicts: { length: 0 } })
+  await cluster.apply(deployment('shared', 0, named('app:2', '/theirs')))
+  t.strictSame((await call('resources/review', edit)).conflicts, ['spec.template.spec.containers[main].workingDir'])
+})
+
+t.test('a write refuses an object that was replaced or changed since it was shown', async (t) => {
+  const target = ref('replicasets.apps', 'guarded')
+  const manifest = { ...deployment('guarded', 0), kind: 'ReplicaSet' }
+  const show = async () => ({ ...target, seen: (await call('resources/object', target)).seen })
+  const refused = async (shown, message) => {
+    await t.rejects(call('resources/scale', { ...shown, replicas: 5 }), { code: 'Conflict', message })
+    await t.rejects(call('resources/delete', shown), { code: 'Conflict', message })
+  }
+  await cluster.apply(manifest)
+  const first = await show()
+  const edit = await editOf(target, 'replicas: 0', 'replicas: 5')
+  await cluster.client.delete('replicaset/guarded')
+  await cluster.apply(manifest)
+  await refused(first, /it was deleted/)
+  await t.rejects(call('resources/save', { ...edit, ...first }), { code: 'Conflict' })
+  const second = await show()
+  await cluster.client.patch('replicaset/guarded', { spec: { minReadySeconds: 1 } })
+  await refused(second, /has changed it/)
+  await t.rejects(call('resources/delete', target), { code: 'BadRequest' })
+  t.equal((await cluster.client.get('replicaset/guarded')).spec.replicas, 0)
+})
+
+t.test('a change of only the status does not prevent a write', async (t) => {
+  const target = ref('replicasets.apps', 'busy')
+  const gated = podSpec({ schedulingGates: [{ name: 'example.com/hold' }] })
+  const { uid, resourceVersion } = (await cluster.client.create({ ...deployment('busy', 1, gated), kind: 'ReplicaSet' })).metadata
+  await cluster.waitFor('replicaset/busy', ({ status }) => status.replicas === 1)
+  await call('resources/scale', { ...target, seen: { uid, resourceVersion }, replicas: 0 })
+  t.equal((await cluster.client.get('replicaset/busy')).spec.replicas, 0)
+
+  const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name: 'lock' }, spec: { holderIdentity: 'a' } }
+  const seen = (await cluster.client.create(lease)).metadata
+  await cluster.client.patch('lease/lock', { spec: { renewTime: '2030-01-01T00:00:00.000000Z' } })
+  await call('resources/delete', { ...ref('leases.coordination.k8s.io', 'lock'), seen })
+  await t.rejects(cluster.client.get('lease/lock'), { code: 'NotFound' })
+})
+
+t.test('events of one second are in the order in which they happened', async (t) => {
+  const [{ metadata }] = await cluster.apply(configMap('eventful'))
+  const second = Math.floor(Date.now() / 1000) * 1000
+  const lastTimestamp = new Date(second).toISOString().replace('.000', '')
+  const nameAt = (ms) => `eventful.${(BigInt(second + ms) * 1_000_000n).toString(16)}`
+  const involvedObject = { namespace: 'default', uid: metadata.uid }
+  const scheduler = { reportingComponent: 'scheduler', reportingInstance: 'one', action: 'Binding' }
+  for (const [name, reason, fields] of [
+    [nameAt(300), 'Created', { lastTimestamp }],
+    [nameAt(200), 'Pulled', { lastTimestamp, source: { host: 'node-1' } }],
+    [nameAt(250), 'Scheduled', { ...scheduler, eventTime: new Date(second + 250).toISOString().replace('Z', '000Z') }],
+    [nameAt(-5_000), 'Started', { lastTimestamp, count: 2 }],
+    ['a-name', 'Killing', { lastTimestamp }],
+  ])
+    await cluster.client.create({ apiVersion: 'v1', kind: 'Event', metadata: { name }, involvedObject, reason, ...fields })
+  const reasons = (await call('resources/events', ref('configmaps', 'eventful'))).map(({ reason }) => reason)
+  t.strictSame(reasons, ['Scheduled', 'Pulled', 'Created', 'Started', 'Killing'])
+})
+
+t.test('a recording is replaced only by a page that knows it', async (t) => {
+  await call('trace/start', {})
+  await call('trace/stop', {})
+  const { id } = (await firstFrame('trace/recording', {})).item
+  await t.rejects(call('trace/start', {}), { code: 'Conflict' })
+  await call('trace/start', { replaces: id })
+  await call('trace/stop', {})
+  t.not((await firstFrame('trace/recording', {})).item.id, id)
+})
+
 t.test('a StatefulSet rolls back to exactly its earlier template', async (t) => {
   const [first] = await cluster.apply({ ...deployment('db'), kind: 'StatefulSet' })
   const target = ref('statefulsets.apps', 'db')
-  await until('a revision', async () => (await call('resources/revisions', target)).length === 1)
+  await until('a revision', async () => (await call('resources/revisions', target)).revisions.length === 1)
+  const { seen: outdated } = await call('resources/revisions', target)
   await cluster.apply({ ...deployment('db', 1, podSpec({ nodeSelector: { disk: 'ssd' } })), kind: 'StatefulSet' })
-  await call('resources/rollback', { ...target, revision: 1 })
+  await t.rejects(call('resources/rollback', { ...target, seen: outdated, revision: 1 }), { code: 'Conflict' })
+  await call('resources/rollback', { ...target, seen: (await call('resources/revisions', target)).seen, revision: 1 })
   t.strictSame((await cluster.client.get('statefulset/db')).spec.template, first.spec.template)
 })
 

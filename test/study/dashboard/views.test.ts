@@ -3,7 +3,7 @@ import t from 'tap'
 import { internals } from '../../../src/cluster/threads/cluster.js'
 import { startDashboard } from '../../../src/library/dashboard.js'
 import { until } from '../../support/cluster.js'
-import { openDashboard, withoutChromium } from '../../support/dashboard.js'
+import { openDashboard, stepsOn, withoutChromium } from '../../support/dashboard.js'
 import { configMap, deployment, widget, widgetCrd } from '../../support/manifests.js'
 
 const markup = '<img src=x id=injected onerror=alert(1)>'
@@ -16,11 +16,7 @@ const { page, cluster, dashboard, visit, screenshot, problems } = withoutChromiu
   ? {}
   : await openDashboard(t, { nodes: 2, runtime: 'process', addons: ['logs'], manifests })
 
-const region = (name) => page.getByRole('region', { name, exact: true })
-const click = (name, within = page) => within.getByRole('button', { name, exact: true }).click()
-const tab = (name) => page.getByRole('navigation', { name: 'Details' }).getByRole('link', { name }).click()
-const see = (text, within = page) => within.getByText(text).first().waitFor()
-const rows = () => page.getByRole('listbox').getByRole('option')
+const { region, click, tab, see, rows } = stepsOn(page)
 const actor = async (name) => (await cluster.actors()).find((one) => one.name === name)
 
 function test(name, body) {
@@ -348,6 +344,7 @@ test('Chaos runs a plan to its verdict, stops one and refuses an invalid one', a
   t.strictSame(await region('Timeline').locator('.lane').allTextContents(), ['crash', 'scheduler'])
   for (const index of [1, 2, 3]) {
     await page.getByLabel('Example').selectOption({ index })
+    if (index === 1) await click('Replace')
     await click('Run plan')
     await see(/Running\..*Writes acknowledged[1-9]/)
     await click('Stop')

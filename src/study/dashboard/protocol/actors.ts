@@ -19,6 +19,8 @@ export interface ActorNode {
   readonly role?: string | undefined
   readonly state: ChildState | 'dormant' | 'unresponsive'
   readonly restarts: number
+  /** Whether it is the store's Raft leader. */
+  readonly isLeader?: boolean
   readonly sample?: Sample | undefined
   /** Messages per second, by sender. */
   readonly inflow?: Readonly<Record<string, number>> | undefined

@@ -26,8 +26,8 @@ export interface RunDetails extends RunSummary {
   /** Each step's fault in words, by the step's name. */
   readonly faults: Readonly<Record<string, string>>
   readonly events: readonly ChaosEvent[]
-  /** The faults that were still on when the plan had healed its own, or at its verdict. */
-  readonly stillOn: readonly NamedFault[]
+  /** The faults that were still on when the plan had healed its own, and at its verdict. */
+  readonly stillOn: Readonly<Record<'afterSteps' | 'atVerdict', readonly NamedFault[]>>
   readonly latency: readonly LatencyPoint[]
   readonly writes: { readonly acknowledged: number; readonly failed: number }
   readonly result:

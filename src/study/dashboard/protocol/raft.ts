@@ -10,6 +10,12 @@ export interface Replica {
   readonly inflow: Readonly<Record<string, number>>
 }
 
+/** A paused leader still believes that it leads, so only the highest term counts. */
+export function leaderOf<T extends Pick<Replica, 'responds' | 'status'>>(replicas: readonly T[]): T | undefined {
+  const term = Math.max(...replicas.map(({ status }) => status?.term ?? 0))
+  return replicas.find(({ responds, status }) => responds && status?.role === 'leader' && status.term === term)
+}
+
 export interface RaftEvent {
   readonly at: number
   readonly replica: string

@@ -55,10 +55,17 @@ export interface ObjectDetails {
   /** Of an object with a scale subresource. */
   readonly replicas: number | undefined
   readonly hasRevisions: boolean
+  /** Whether it selects or runs pods. */
+  readonly hasPods: boolean
   /** Of a pod, the default container first. */
   readonly containers: readonly { readonly name: string; readonly image: string }[] | undefined
   /** Of a Secret: its decoded or masked values. */
   readonly secret: Readonly<Record<string, string>> | undefined
+}
+
+export interface PodList {
+  readonly pods: readonly (Omit<Ref, 'type'> & { readonly status: string; readonly ready: string })[]
+  readonly hasMore: boolean
 }
 
 export interface OwnerNode extends Ref {
@@ -145,7 +152,9 @@ export interface ResourcesApi {
     object: { params: Ref & { reveal?: boolean }; result: ObjectDetails }
     /** One tree for each topmost owner. */
     owners: { params: Ref; result: readonly OwnerNode[] }
+    pods: { params: Ref; result: PodList }
     links: { params: Ref; result: ObjectLinks }
+    /** Oldest first. */
     events: { params: Ref; result: readonly ObjectEvent[] }
     /** `field` is '' for the object itself. */
     why: { params: Ref & { field: string }; result: Causes }

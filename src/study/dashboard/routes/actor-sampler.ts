@@ -2,14 +2,18 @@
 import type { Timer } from '../../../base/clock.js'
 import type { TreeNode } from '../../../kernel/supervision/supervisor.js'
 import { type ActorNode, actorsIn, type Sample } from '../protocol/actors.js'
+import { leaderOf } from '../protocol/raft.js'
 import { createTrafficPoller } from './poller.js'
+import { createReplicaReader } from './replicas.js'
 import type { Backend } from './route.js'
 
 const historyMs = 120_000
+const leaderAgeMsMax = 400
 
 export class ActorSampler {
   readonly #backend: Backend
   readonly #traffic
+  readonly #replicas
   #history = new Map<string, readonly Sample[]>()
   #timer: Timer | undefined
   #usedAt = 0
@@ -17,6 +21,7 @@ export class ActorSampler {
   constructor(backend: Backend) {
     this.#backend = backend
     this.#traffic = createTrafficPoller(backend.clock)
+    this.#replicas = createReplicaReader(backend, leaderAgeMsMax)
     backend.signal.addEventListener('abort', () => this.#timer?.cancel())
   }
 
@@ -65,6 +70,7 @@ export class ActorSampler {
       rate: health ? Object.values(health.inflow).reduce((sum, rate) => sum + rate, 0) : null,
     }
     const shown = dormant ? 'dormant' : reading?.responds === false ? 'unresponsive' : state
-    return { name, role, state: shown, restarts, sample, inflow: health?.inflow, problems: health?.problems, children: [] }
+    const isLeader = role === 'store-replica' && leaderOf(this.#replicas())?.name === name
+    return { name, role, state: shown, restarts, isLeader, sample, inflow: health?.inflow, problems: health?.problems, children: [] }
   }
 }

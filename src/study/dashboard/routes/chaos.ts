@@ -25,7 +25,7 @@ class Run {
   readonly #backend: Backend
   readonly #events: ChaosEvent[] = []
   readonly #latency = new Map<number, LatencyPoint>()
-  readonly #stillOn = new Set<NamedFault>()
+  readonly #stillOn = { afterSteps: [] as NamedFault[], atVerdict: [] as NamedFault[] }
   readonly #writes = { acknowledged: 0, failed: 0 }
   #startedAt: number
   /** The start on the monotonic clock, by which the plan runs. */
@@ -64,8 +64,8 @@ class Run {
       this.#origin = this.#backend.clock.monotonic() - event.atMs
     }
     if (event.type === 'phase' && event.phase === 'during') this.#workloadAtMs = event.atMs
-    const isHealed = event.type === 'ended' || (event.type === 'phase' && event.phase === 'healed')
-    if (isHealed) for (const fault of faultsInForce(this.#backend)) this.#stillOn.add(fault)
+    if (event.type === 'phase' && event.phase === 'healed') this.#stillOn.afterSteps = faultsInForce(this.#backend)
+    if (event.type === 'ended') this.#stillOn.atVerdict = faultsInForce(this.#backend)
     if (event.type === 'probe' && event.ok) return
     if (this.#events.push(event) > eventsMax) this.#events.shift()
   }
@@ -94,7 +94,7 @@ class Run {
       instantSteps: this.#plan.steps.filter(({ fault }) => !faultCatalog[fault.type].lasts).map(({ name }) => name),
       faults: Object.fromEntries(this.#plan.steps.map(({ name, fault }) => [name, describeFault(fault)])),
       events: this.#events,
-      stillOn: [...this.#stillOn],
+      stillOn: this.#stillOn,
       latency: [...this.#latency.values()].sort((a, b) => a.atMs - b.atMs),
       writes: this.#writes,
       result: this.#result && shortResult(this.#result),

@@ -1,29 +1,25 @@
-/** The back end of the Raft view. It reads each replica's own state, so it also works without a quorum. */
+/** The back end of the Raft view. */
 import type { RoleChange } from '../../../store/protocol.js'
-import { actorsIn } from '../protocol/actors.js'
 import type { RaftApi, RaftEvent, RaftState, Replica } from '../protocol/raft.js'
-import { createPoller, createTrafficPoller } from './poller.js'
+import { createTrafficPoller } from './poller.js'
+import { createReplicaReader } from './replicas.js'
 import { type Backend, poll, type Routes, requireText } from './route.js'
 
 const periodMs = 150
 const eventsMax = 60
 
-export function raftRoutes({ cluster, parts: { supervisor }, clock }: Backend): Routes<RaftApi> {
-  const names = actorsIn(supervisor.tree()).flatMap(({ name, role }) => (role === 'store-replica' ? [name] : []))
-  const inspect = createPoller(clock, periodMs / 2, (actor) => actor.inspect() as Promise<Replica['status']>)
+export function raftRoutes(backend: Backend): Routes<RaftApi> {
+  const { cluster, parts, clock } = backend
+  const readReplicas = createReplicaReader(backend, periodMs / 2)
   const traffic = createTrafficPoller(clock)
-  const lastKnown = new Map<string, Replica['status']>()
   let events: readonly RaftEvent[] = []
 
-  const readReplica = (name: string): Replica => {
-    const actor = supervisor.incarnation(name)
-    if (!actor?.isReady) return { name, responds: false, status: lastKnown.get(name), inflow: {} }
-    const { value, responds } = inspect(actor)
-    if (value) lastKnown.set(name, value)
-    return { name, responds: responds && Boolean(value), status: lastKnown.get(name), inflow: traffic(actor).value?.inflow ?? {} }
+  const inflowOf = (name: string): Replica['inflow'] => {
+    const actor = parts.supervisor.incarnation(name)
+    return (actor?.isReady && traffic(actor).value?.inflow) || {}
   }
   const readState = async (): Promise<RaftState> => {
-    const replicas = names.map(readReplica)
+    const replicas = readReplicas().map((replica) => ({ ...replica, inflow: inflowOf(replica.name) }))
     const found = replicas.flatMap(({ name, status }) =>
       (status?.changes ?? []).map((change): RaftEvent => ({ ...change, replica: name, text: describe(change, replicas) })),
     )

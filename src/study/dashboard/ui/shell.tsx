@@ -5,6 +5,7 @@ import { messageOf } from '../../../base/errors.js'
 import type { ClusterSummary } from '../protocol/cluster.js'
 import { Action, Toast, toast } from './components/action.js'
 import { Badge, Dialog, Empty, Facts, Notice } from './components/basics.js'
+import { focusList } from './components/filter.js'
 import { clusterApi, summary } from './lib/cluster.js'
 import { faultList, shortList } from './lib/format.js'
 import { useShortcuts } from './lib/keyboard.js'
@@ -27,9 +28,12 @@ export function Shell() {
     )
   return (
     <>
+      <button type="button" class="skip primary" onClick={focusList}>
+        Skip to the content
+      </button>
       <Header view={view} />
       <main>{view ? <Guarded key={view.id} view={view} /> : <Empty title="No such view">Choose a view above.</Empty>}</main>
-      <Toast />
+      <Toast tone="bad" />
     </>
   )
 }
@@ -59,6 +63,7 @@ function Header({ view }: { view: View | undefined }) {
             </a>
           ))}
         </nav>
+        <Toast tone="ok" />
         <span class="cluster-name muted">{cluster && `${cluster.name} · ${cluster.runtime} runtime`}</span>
         <span role="status">{error ? <Badge tone="bad">Disconnected</Badge> : cluster && <Health cluster={cluster} />}</span>
         <Tools />

@@ -1,19 +1,17 @@
 /** What the details panel shows of one object. */
 
 import type { Unstructured } from '../../../../cluster/threads/handle/kinds.js'
-import { listAll } from '../../../../cluster/threads/handle/list-watch.js'
 import { defaultContainer } from '../../../../cluster/threads/handle/pod-streams.js'
 import type { Pod } from '../../../../kubernetes/api/types/core-v1.js'
-import { events, pathOf } from '../../../../kubernetes/client/resources.js'
-import type { ObjectDetails, ObjectEvent } from '../../protocol/resources.js'
+import { pathOf } from '../../../../kubernetes/client/resources.js'
+import type { ObjectDetails } from '../../protocol/resources.js'
 import { yamlOf } from './edit.js'
+import { podSelection } from './pods.js'
 import { hasRevisions } from './rollout.js'
 import { type Scope, typeOf } from './scope.js'
 import { secretValues } from './secrets.js'
 import { seenOf } from './seen.js'
-import { cellText, readTable } from './table.js'
-
-const eventsMax = 200
+import { cellText, namedCells, readTable } from './table.js'
 
 export async function objectDetails(
   { connection, resource, object, options }: Scope,
@@ -22,9 +20,7 @@ export async function objectDetails(
   const { name, labels = {} } = object.metadata
   const reveal = params.reveal === true
   const [table, scale] = await Promise.all([
-    readTable(connection, pathOf(resource, options.namespace, name), options.signal, ({ cells }, columns) =>
-      Object.fromEntries(columns.map((column, i) => [column.name, cellText(cells[i])])),
-    ),
+    readTable(connection, pathOf(resource, options.namespace, name), options.signal, namedCells),
     connection.client.get(resource, name, { ...options, subresource: 'scale' }).catch(() => undefined) as Promise<Unstructured | undefined>,
   ])
   return {
@@ -36,6 +32,7 @@ export async function objectDetails(
     conditions: conditionsOf(object),
     replicas: scale?.kind === 'Scale' ? (scale.spec?.replicas ?? 0) : undefined,
     hasRevisions: hasRevisions(resource),
+    hasPods: podSelection(resource, object) !== undefined,
     containers: typeOf(resource) === 'pods' ? containersOf(object as Pod) : undefined,
     secret: secretValues(object, reveal),
   }
@@ -56,22 +53,4 @@ function containersOf(pod: Pod): ObjectDetails['containers'] {
   const all = [...containers, ...initContainers, ...ephemeralContainers].map(({ name, image = '' }) => ({ name, image }))
   const first = defaultContainer(pod)
   return all.sort((a, b) => Number(b.name === first) - Number(a.name === first))
-}
-
-export async function objectEvents({ connection, resource, object: { metadata }, options }: Scope): Promise<ObjectEvent[]> {
-  // A kubelet does not put the Node's uid in its events.
-  const fieldSelector =
-    typeOf(resource) === 'nodes' ? `involvedObject.kind=Node,involvedObject.name=${metadata.name}` : `involvedObject.uid=${metadata.uid}`
-  const { items } = await listAll(connection, events, { ...options, fieldSelector })
-  const found = items.map(({ type, reason = '', message = '', count, series, lastTimestamp, eventTime, metadata: own }) => ({
-    at: Date.parse(series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? own.creationTimestamp ?? ''),
-    isWarning: type === 'Warning',
-    reason,
-    message,
-    count: series?.count ?? count ?? 1,
-  }))
-  return found
-    .sort((a, b) => a.at - b.at)
-    .slice(-eventsMax)
-    .reverse()
 }

@@ -6,13 +6,14 @@ import type { Unstructured } from '../../../../cluster/threads/handle/kinds.js'
 import { exactJson } from '../../../../kubernetes/api/codec/exact-json.js'
 import { parseYamlDocuments } from '../../../../kubernetes/api/codec/yaml.js'
 import { toYaml } from '../../../../kubernetes/api/codec/yaml-text.js'
+import { equalJson } from '../../../../kubernetes/api/patch/json-patch.js'
 import { pathOf } from '../../../../kubernetes/client/resources.js'
 import type { Edit, Review, Seen } from '../../protocol/resources.js'
 import { requireText } from '../route.js'
 import { merge } from './merge.js'
 import type { Scope } from './scope.js'
 import { masked, rejectPlaceholders } from './secrets.js'
-import { requireSameObject, seenOf } from './seen.js'
+import { contentOf, onCurrent, requireSameObject, seenOf, writeIfUnchanged } from './seen.js'
 
 export function yamlOf(object: Unstructured, reveal: boolean, before = object): string {
   const shown = reveal ? object : masked(object, before)
@@ -59,19 +60,18 @@ async function write({ connection, resource, object, options }: Scope, edited: U
   )) as Unstructured
 }
 
-export async function review(scope: Scope, edit: Edit & { reveal?: boolean }): Promise<Review> {
-  const { object } = scope
+export function review(scope: Scope, edit: Edit & { reveal?: boolean }): Promise<Review> {
   const reveal = edit.reveal === true
-  const { edited, conflicts } = applyEdit(object, edit)
-  const after = yamlOf(await write(scope, edited, true), reveal, object)
-  return { before: yamlOf(object, reveal), after, conflicts, seen: seenOf(object) }
+  return onCurrent(scope, async (current) => {
+    const { edited, conflicts } = applyEdit(current, edit)
+    const after = yamlOf(await write(scope, edited, true), reveal, current)
+    return { before: yamlOf(current, reveal), after, conflicts, seen: seenOf(current) }
+  })
 }
 
-/** Any change since the review is a conflict, because an edit can replace any field. */
-export async function save(scope: Scope, edit: Edit & { seen?: Seen }): Promise<undefined> {
-  const { object } = scope
-  requireSameObject(object, edit.seen?.uid)
-  if (object.metadata.resourceVersion !== edit.seen?.resourceVersion)
-    throw new CodedError('Conflict', 'it has changed since the review. Review your changes again')
-  await write(scope, applyEdit(object, edit).edited, false)
+export function save(scope: Scope, edit: Edit & { seen: Seen }): Promise<undefined> {
+  const statusIn = (text: unknown): unknown => parse(requireText(text, 'YAML')).status
+  const editsStatus = !equalJson(statusIn(edit.original), statusIn(edit.edited))
+  const partOf = (object: Unstructured): unknown => [contentOf(object), editsStatus && object.status]
+  return writeIfUnchanged(scope, edit.seen, partOf, (current) => write(scope, applyEdit(current, edit).edited, false))
 }

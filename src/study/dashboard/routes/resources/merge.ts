@@ -45,15 +45,22 @@ function isNamedList(value: unknown): value is NamedList {
   return new Set(namesOf(value)).size === value.length
 }
 
+/** Whether the items that both lists have are in another order. */
+function isReordered(one: NamedList, other: NamedList): boolean {
+  const shared = (list: NamedList, by: NamedList): string[] => namesOf(list).filter((name) => by.some((item) => item.name === name))
+  return !equalJson(shared(one, other), shared(other, one))
+}
+
 function mergeLists({ original, edited, current }: Versions<NamedList>, path: string): Merged {
   const keepsOrder = equalJson(namesOf(original), namesOf(edited))
   const order = new Set(namesOf(keepsOrder ? [...current, ...edited] : [...edited, ...current]))
+  const losesOrder = !keepsOrder && isReordered(current, original) && isReordered(current, edited)
   const items = [...order].map((name) => {
     const itemOf = (list: NamedList): unknown => list.find((item) => item.name === name)
     return merge({ original: itemOf(original), edited: itemOf(edited), current: itemOf(current) }, `${path}[${name}]`)
   })
   return {
     value: items.map(({ value }) => value).filter((value) => value !== undefined),
-    conflicts: items.flatMap(({ conflicts }) => conflicts),
+    conflicts: [...(losesOrder ? [path] : []), ...items.flatMap(({ conflicts }) => conflicts)],
   }
 }

@@ -3,7 +3,7 @@ import { ApiError } from '../../../../kubernetes/api/meta/status.js'
 import { pathOf, type ResourceType } from '../../../../kubernetes/client/resources.js'
 import type { OwnerNode } from '../../protocol/resources.js'
 import { listableResources, type Scope, typeOf } from './scope.js'
-import { cellText, readTable } from './table.js'
+import { namedCells, readTable } from './table.js'
 
 interface Member extends Omit<OwnerNode, 'children' | 'omitted' | 'isSubject'> {
   readonly uid: string
@@ -15,10 +15,10 @@ const depthMax = 16
 
 async function membersOf({ connection, options }: Scope, resource: ResourceType): Promise<Member[]> {
   const path = pathOf(resource, resource.namespaced ? options.namespace : '')
-  const table = await readTable(connection, path, options.signal, ({ cells, object }, columns): Member => {
-    const { uid = '', name, namespace = '', ownerReferences = [] } = object.metadata
-    const cell = (title: string) => cellText(cells[columns.findIndex((column) => column.name === title)])
-    const status = cell('Status') || (cell('Ready') && `Ready: ${cell('Ready')}`)
+  const table = await readTable(connection, path, options.signal, (row, columns): Member => {
+    const { uid = '', name, namespace = '', ownerReferences = [] } = row.object.metadata
+    const { Status: given, Ready: ready } = namedCells(row, columns)
+    const status = given || (ready ? `Ready: ${ready}` : '')
     return { type: typeOf(resource), kind: resource.kind, namespace, name, status, uid, owners: ownerReferences.map((owner) => owner.uid) }
   }).catch((error: unknown) => {
     // One broken aggregated API or conversion webhook must not hide the rest.

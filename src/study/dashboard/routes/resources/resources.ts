@@ -2,13 +2,15 @@ import { CodedError } from '../../../../base/errors.js'
 import type { Unstructured } from '../../../../cluster/threads/handle/kinds.js'
 import type { Ref, ResourcesApi, Seen } from '../../protocol/resources.js'
 import { type Backend, type Routes, requireText } from '../route.js'
-import { objectDetails, objectEvents } from './details.js'
+import { objectDetails } from './details.js'
 import { review, save } from './edit.js'
+import { objectEvents } from './events.js'
 import { objectLinks } from './links.js'
 import { ownerTrees } from './owners.js'
+import { selectedPods } from './pods.js'
 import { revisions, rollback } from './rollout.js'
 import { connect, listableResources, type Scope, segment, typeOf } from './scope.js'
-import { writeIfUnchanged } from './seen.js'
+import { contentOf, seenOf, writeIfUnchanged } from './seen.js'
 import { watchTable } from './table.js'
 
 export function resourceRoutes(backend: Backend): Routes<ResourcesApi> {
@@ -31,6 +33,7 @@ export function resourceRoutes(backend: Backend): Routes<ResourcesApi> {
       },
       object: onObject('read', objectDetails),
       owners: onObject('find the owners of', ownerTrees),
+      pods: onObject('list the pods of', selectedPods),
       links: onObject('follow the links of', objectLinks),
       events: onObject('list the events of', objectEvents),
       why: async ({ type, namespace, name, field }, signal) =>
@@ -58,20 +61,24 @@ export function resourceRoutes(backend: Backend): Routes<ResourcesApi> {
 async function scale(scope: Scope, { replicas, seen }: { replicas: number; seen: Seen }): Promise<undefined> {
   const { connection, resource, object, options } = scope
   if (!Number.isInteger(replicas) || replicas < 0) throw new CodedError('BadRequest', 'replicas must be a whole number, 0 or more')
-  const patch = (metadata: Seen) =>
-    connection.client.patch(resource, object.metadata.name, 'merge', { metadata, spec: { replicas } }, { ...options, subresource: 'scale' })
+  const patch = (current: Unstructured) =>
+    connection.client.patch(
+      resource,
+      object.metadata.name,
+      'merge',
+      { metadata: seenOf(current), spec: { replicas } },
+      { ...options, subresource: 'scale' },
+    )
   await writeIfUnchanged(scope, seen, ({ spec }) => spec, patch)
-}
-
-/** An object without what changes while nobody edits it: its status, its version and a Lease's renewal. */
-function contentOf({ apiVersion, kind, status, metadata, spec, ...rest }: Unstructured): unknown {
-  const { resourceVersion, managedFields, generation, ...ownMetadata } = metadata
-  return { ...rest, metadata: ownMetadata, spec: { ...spec, renewTime: undefined } }
 }
 
 async function remove(scope: Scope, { seen }: { seen: Seen }): Promise<undefined> {
   const { connection, resource, object, options } = scope
-  await writeIfUnchanged(scope, seen, contentOf, (preconditions) =>
-    connection.client.delete(resource, object.metadata.name, { ...options, preconditions, propagationPolicy: 'Background' }),
+  await writeIfUnchanged(scope, seen, contentOf, (current) =>
+    connection.client.delete(resource, object.metadata.name, {
+      ...options,
+      preconditions: seenOf(current),
+      propagationPolicy: 'Background',
+    }),
   )
 }

@@ -1,6 +1,7 @@
 /** The equivalent of `kubectl rollout history` and `kubectl rollout undo`. */
 
 import { CodedError } from '../../../../base/errors.js'
+import type { Unstructured } from '../../../../cluster/threads/handle/kinds.js'
 import { listAll } from '../../../../cluster/threads/handle/list-watch.js'
 import { toYaml } from '../../../../kubernetes/api/codec/yaml-text.js'
 import type { ControllerRevision, ReplicaSet } from '../../../../kubernetes/api/types/apps-v1.js'
@@ -62,7 +63,7 @@ export async function rollback(scope: Scope, { revision, seen }: { revision: num
   if (object.spec?.paused) throw new CodedError('BadRequest', 'it is paused; resume it first')
   const annotations = { [changeCause]: target.metadata.annotations?.[changeCause] ?? null }
   const spec = { template: { ...target.template, $patch: 'replace' } }
-  const patch = (current: Seen) =>
-    connection.client.patch(resource, object.metadata.name, 'strategic', { metadata: { ...current, annotations }, spec }, options)
+  const patch = (current: Unstructured) =>
+    connection.client.patch(resource, object.metadata.name, 'strategic', { metadata: { ...seenOf(current), annotations }, spec }, options)
   await writeIfUnchanged(scope, seen, (version) => version.spec.template, patch)
 }

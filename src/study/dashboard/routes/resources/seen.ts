@@ -1,6 +1,7 @@
 /** Keeps a write from replacing or deleting anything that the page has not shown. */
 
 import { CodedError } from '../../../../base/errors.js'
+import { isRecord } from '../../../../base/records.js'
 import type { Unstructured } from '../../../../cluster/threads/handle/kinds.js'
 import { formatFieldSelector } from '../../../../kubernetes/api/meta/fields.js'
 import { ApiError } from '../../../../kubernetes/api/meta/status.js'
@@ -10,7 +11,7 @@ import type { Seen } from '../../protocol/resources.js'
 import { requireText } from '../route.js'
 import type { Scope } from './scope.js'
 
-const attemptsMax = 3
+const attemptsMax = 5
 
 export function seenOf({ metadata: { uid = '', resourceVersion = '' } }: Unstructured): Seen {
   return { uid, resourceVersion }
@@ -21,31 +22,43 @@ export function requireSameObject(object: Unstructured, uid: unknown): void {
     throw new CodedError('Conflict', 'it was deleted, and another object now has its name')
 }
 
-/**
- * Calls `write` with the current version, which it must send as a precondition. Rejects with 'Conflict' if the object was replaced, or if
- * `partOf` it differs from the version that the page showed. Other changes, such as to its status, do not prevent the write.
- */
-export async function writeIfUnchanged(
-  scope: Scope,
-  seen: Seen | undefined,
-  partOf: (object: Unstructured) => unknown,
-  write: (current: Seen) => Promise<unknown>,
-): Promise<undefined> {
+/** An object without what changes while nobody edits it: its status, its version and a Lease's renewal. A list's item has no kind. */
+export function contentOf({ apiVersion, kind, status, metadata, spec, ...rest }: Unstructured): unknown {
+  const { resourceVersion, managedFields, generation, ...ownMetadata } = metadata
+  return { ...rest, metadata: ownMetadata, spec: isRecord(spec) ? { ...spec, renewTime: undefined } : spec }
+}
+
+/** Calls `write` with the current object. If the API server reports that a newer one exists, calls it again with that. */
+export async function onCurrent<T>(scope: Scope, write: (current: Unstructured) => Promise<T>): Promise<T> {
   const { connection, resource, options } = scope
-  const shown = await readVersion(scope, requireText(seen?.resourceVersion, 'resourceVersion'))
   let current = scope.object
   for (let attempt = 1; ; attempt++) {
-    requireSameObject(current, seen?.uid)
-    if (!shown || !equalJson(partOf(shown), partOf(current)))
-      throw new CodedError('Conflict', 'another client has changed it. Check its current state, and try again')
     try {
-      await write(seenOf(current))
-      return
+      return await write(current)
     } catch (error) {
       if (!isConflict(error) || attempt === attemptsMax) throw error
     }
     current = await connection.client.get(resource, current.metadata.name, options)
   }
+}
+
+/**
+ * Calls `write` with the current object, whose uid and version it must send as preconditions. Rejects with 'Conflict' if the object was
+ * replaced, or if `partOf` it differs from the version that the page showed. Other changes do not prevent the write.
+ */
+export async function writeIfUnchanged(
+  scope: Scope,
+  seen: Seen | undefined,
+  partOf: (object: Unstructured) => unknown,
+  write: (current: Unstructured) => Promise<unknown>,
+): Promise<undefined> {
+  const shown = await readVersion(scope, requireText(seen?.resourceVersion, 'resourceVersion'))
+  await onCurrent(scope, (current) => {
+    requireSameObject(current, seen?.uid)
+    if (!shown || !equalJson(partOf(shown), partOf(current)))
+      throw new CodedError('Conflict', 'another client has changed it. Check its current state, and try again')
+    return write(current)
+  })
 }
 
 /** Returns undefined if that version can no longer be read, as after a compaction. */

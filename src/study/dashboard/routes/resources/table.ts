@@ -7,9 +7,15 @@ import { decodeWatch } from '../../../../kubernetes/client/watch-stream.js'
 import type { Column, Row, TableUpdate } from '../../protocol/resources.js'
 import { openStream } from './scope.js'
 
-export interface TableRow {
+interface TableRow {
   readonly cells: readonly unknown[]
   readonly object: ApiObject
+}
+
+export interface Selection {
+  readonly labelSelector?: string
+  readonly fieldSelector?: string
+  readonly rowsMax?: number
 }
 
 interface Table {
@@ -21,6 +27,7 @@ interface Table {
 }
 
 const headers = { accept: 'application/json;as=Table;g=meta.k8s.io;v=v1,application/json' }
+const pageRows = 500
 const batchMs = 250
 /** Cells such as "Last Seen" age without an event. */
 const relistSeconds = 60
@@ -30,6 +37,9 @@ const cellLengthMax = 500
 export const cellText = (cell: unknown): string =>
   (typeof cell === 'string' ? cell : cell == null ? '' : JSON.stringify(cell)).slice(0, cellLengthMax)
 
+export const namedCells = ({ cells }: TableRow, columns: readonly Column[]): Record<string, string> =>
+  Object.fromEntries(columns.map(({ name }, i) => [name, cellText(cells[i])]))
+
 const plainRow = (object: ApiObject): TableRow => ({ cells: [object.metadata.name], object })
 
 /** `convert` runs page by page, so that whole objects are not kept. */
@@ -38,15 +48,16 @@ export async function readTable<T>(
   path: string,
   signal: AbortSignal,
   convert: (row: TableRow, columns: readonly Column[]) => T,
+  { rowsMax = Number.POSITIVE_INFINITY, ...selectors }: Selection = {},
 ) {
   const rows: T[] = []
   for (let next = ''; ;) {
-    const query = new URLSearchParams({ limit: '500', continue: next })
+    const query = new URLSearchParams({ ...selectors, limit: String(Math.min(pageRows, rowsMax - rows.length)), continue: next })
     const page = (await client.raw({ method: 'GET', path: `${path}?${query}`, headers }, { signal })) as Table
     const columns = (page.columnDefinitions ?? [{ name: 'Name' }]).map(({ name, priority = 0 }) => ({ name, priority }))
     for (const row of page.rows ?? page.items?.map(plainRow) ?? []) rows.push(convert(row, columns))
     next = page.metadata?.continue ?? ''
-    if (!next) return { columns, rows, resourceVersion: page.metadata?.resourceVersion ?? '' }
+    if (!next || rows.length >= rowsMax) return { columns, rows, resourceVersion: page.metadata?.resourceVersion ?? '' }
   }
 }
 

@@ -14,9 +14,14 @@ export function toast(text: string, tone: 'ok' | 'bad' = 'ok'): void {
   timer = setTimeout(() => latest.set(undefined), tone === 'ok' ? 3_000 : 10_000)
 }
 
-export function Toast() {
+/** It takes room in the layout instead of covering a control: a success in the header, and a longer error below the view. */
+export function Toast({ tone }: { tone: 'ok' | 'bad' }) {
   const message = useStore(latest)
-  return <output aria-live="polite">{message && <span class={`toast ${message.tone}`}>{message.text}</span>}</output>
+  return (
+    <output class={`toast ${tone}`} aria-live="polite">
+      {message?.tone === tone && message.text}
+    </output>
+  )
 }
 
 interface ActionProps {

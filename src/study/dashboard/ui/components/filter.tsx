@@ -1,3 +1,4 @@
+import { focusOn } from '../lib/focus.js'
 import { setParams, useRoute } from '../lib/router.js'
 
 /** A view's main text field. Its value is the `q` parameter, and Down moves to the list. */
@@ -19,4 +20,5 @@ export function Filter({ label }: { label: string }) {
   )
 }
 
-export const focusList = (): void => document.querySelector<HTMLElement>('[role="listbox"]')?.focus({ preventScroll: true })
+/** In a view without a list, the focus goes to the view. */
+export const focusList = (): void => focusOn(document.querySelector<HTMLElement>('[role="listbox"]') ?? document.querySelector('main'))

@@ -23,7 +23,7 @@ const tabs = new Map([
 ])
 
 export function ActorDetails({ actor, actors }: Props) {
-  const { name, state, restarts, problems } = actor
+  const { name, state, restarts, isLeader, problems } = actor
   const { tab = 'Metrics' } = useRoute().params
   const Tab = tabs.get(tab) ?? Metrics
   const { label, tone } = statusOf(actor)
@@ -33,6 +33,7 @@ export function ActorDetails({ actor, actors }: Props) {
       tools={
         <>
           <span class="muted">{plural(restarts, 'restart')}</span>
+          {isLeader && <Badge tone="accent">leader</Badge>}
           <Badge tone={tone}>{label}</Badge>
         </>
       }

@@ -28,7 +28,12 @@ export function FaultButtons({ actor }: { actor: Identity }) {
           {label}
         </Action>
       ))}
-      <Action class={faults.length > 0 ? 'primary' : ''} disabled={faults.length === 0} done={`Healed ${plural(faults.length, 'fault')} of ${name}`} run={heal}>
+      <Action
+        class={faults.length > 0 ? 'primary' : ''}
+        disabled={faults.length === 0}
+        done={`Healed ${plural(faults.length, 'fault')} of ${name}`}
+        run={heal}
+      >
         Heal
       </Action>
     </div>

@@ -60,6 +60,7 @@ function ActorBox({ box, selected }: { box: Box; selected: string }) {
     >
       <span class={`dot ${tone}`} />
       <span class="clip">{actor.name.replace(/-controller$/, '')}</span>
+      {actor.isLeader && <span class="badge accent">leader</span>}
     </a>
   )
 }

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { type ActorNode, actorsIn } from '../../../protocol/actors.js'
-import { Card, Empty } from '../../components/basics.js'
+import { Badge, Card, Empty } from '../../components/basics.js'
 import { Filter } from '../../components/filter.js'
 import { List } from '../../components/list.js'
 import { matcher, mebibytes, percent, plural } from '../../lib/format.js'
@@ -28,7 +28,7 @@ export function SupervisionTree({ root, selected }: { root: ActorNode; selected:
   const [toggled, setToggled] = useState<Readonly<Record<string, boolean>>>({})
   const matches = matcher(q)
   const linesOf = (node: ActorNode, depth: number): Line[] => {
-    if (!actorsIn(node).some(({ name, state }) => matches(`${name} ${state}`))) return []
+    if (!actorsIn(node).some(({ name, state, isLeader }) => matches(`${name} ${state} ${isLeader ? 'leader' : ''}`))) return []
     const isOpen = Boolean(q) || (toggled[node.name] ?? node.state !== 'dormant')
     const children = q ? node.children : isOpen ? grouped(node, selected) : []
     return [{ node, depth, isOpen }, ...children.flatMap((child) => linesOf(child, depth + 1))]
@@ -65,7 +65,7 @@ export function SupervisionTree({ root, selected }: { root: ActorNode; selected:
 }
 
 function TreeRow({ node, depth, isOpen }: Line) {
-  const { name, role, state, restarts, sample, children } = node
+  const { name, role, state, restarts, isLeader, sample, children } = node
   const { label, tone } = statusOf(node)
   if (role === undefined)
     return (
@@ -82,6 +82,7 @@ function TreeRow({ node, depth, isOpen }: Line) {
         <span class="clip" title={name}>
           {name}
         </span>
+        {isLeader && <Badge tone="accent">leader</Badge>}
         {restarts > 0 && (
           <span class="badge warn" title={plural(restarts, 'restart')}>
             ↻ {restarts}

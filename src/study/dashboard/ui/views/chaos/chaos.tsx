@@ -135,7 +135,8 @@ function Run({ id }: { id: string }) {
 function Verdict({ run: { name, outcome, elapsedMs, writes, stillOn, result } }: { run: RunDetails }) {
   const { tone, text } = outcomes[outcome]
   const unsafe = result?.verdict.within === 'unsafe' ? ['The plan has faults that the cluster is not designed to survive.'] : []
-  const unhealed = stillOn.length > 0 ? [`Still on after the plan: ${faultList(stillOn)}. This run does not show a full recovery.`] : []
+  const left = faultList(stillOn.atVerdict)
+  const unhealed = left ? [`Still on after the plan: ${left}. This run does not show a full recovery.`] : []
   const lines = [text, ...unhealed, ...(result?.verdict.reasons ?? []), ...unsafe, ...(result?.notes ?? [])]
   const facts = {
     Elapsed: duration(elapsedMs),
@@ -150,7 +151,7 @@ function Verdict({ run: { name, outcome, elapsedMs, writes, stillOn, result } }:
   ]
   return (
     <Card title="Verdict" class="chaos-verdict" tools={<span class="muted">{name}</span>}>
-      <Notice tone={tone === 'ok' && stillOn.length > 0 ? 'warn' : tone}>{lines.join('\n• ')}</Notice>
+      <Notice tone={tone === 'ok' && left ? 'warn' : tone}>{lines.join('\n• ')}</Notice>
       {application.length > 0 && (
         <div class="pad">
           <p class="muted">Your application</p>

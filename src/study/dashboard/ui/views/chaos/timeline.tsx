@@ -99,7 +99,7 @@ export function Timeline({ run }: { run: RunDetails }) {
   )
 }
 
-function describe(event: ChaosEvent, { instantSteps, faults, stillOn }: RunDetails): string | false {
+function describe(event: ChaosEvent, { instantSteps, faults, stillOn: { afterSteps } }: RunDetails): string | false {
   switch (event.type) {
     case 'begun':
       return `Started ${event.plan}`
@@ -113,7 +113,9 @@ function describe(event: ChaosEvent, { instantSteps, faults, stillOn }: RunDetai
       return !event.ok && `Probe ${event.probe} failed: ${event.found}`
     case 'phase':
       if (event.phase !== 'healed') return false
-      return stillOn.length > 0 ? `The steps have ended. Still on: ${faultList(stillOn)}` : 'The steps have ended; waiting for recovery'
+      return afterSteps.length > 0
+        ? `The steps have ended. Still on: ${faultList(afterSteps)}`
+        : 'The steps have ended; waiting for recovery'
     case 'ended':
       return `Verdict: ${event.verdict.outcome}`
     default:

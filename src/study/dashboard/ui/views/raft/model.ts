@@ -13,9 +13,3 @@ export const roleTones: Readonly<Record<RaftEvent['role'], Tone>> = {
   'pre-candidate': 'warn',
   down: 'bad',
 }
-
-/** A paused leader still believes that it leads, so only the highest term counts. */
-export function leaderOf(replicas: readonly Replica[]): Replica | undefined {
-  const term = Math.max(...replicas.map(({ status }) => status?.term ?? 0))
-  return replicas.find((one) => roleOf(one) === 'leader' && one.status?.term === term)
-}

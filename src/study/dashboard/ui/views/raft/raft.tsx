@@ -1,5 +1,5 @@
 import './raft.css'
-import type { RaftApi, RaftEvent, RaftState, Replica } from '../../../protocol/raft.js'
+import { leaderOf, type RaftApi, type RaftEvent, type RaftState, type Replica } from '../../../protocol/raft.js'
 import { Action } from '../../components/action.js'
 import { Badge, Card, Empty, Facts, Loaded } from '../../components/basics.js'
 import { apiClient } from '../../lib/api.js'
@@ -7,7 +7,7 @@ import { count, timeOfDay } from '../../lib/format.js'
 import { FaultButtons } from '../actors/fault-buttons.js'
 import { actorsApi, faultLabel } from '../actors/model.js'
 import { LogGrid } from './log-grid.js'
-import { identityOf, leaderOf, roleOf, roleTones } from './model.js'
+import { identityOf, roleOf, roleTones } from './model.js'
 import { Ring } from './ring.js'
 
 const raftApi = apiClient<RaftApi>('raft')

@@ -17,19 +17,17 @@ import { Scheduling } from './scheduling.js'
 import { Why } from './why.js'
 import { Draft, Yaml } from './yaml.js'
 
-function tabsOf({ hasRevisions, containers }: ObjectDetails): Map<string, ComponentType<TabProps>> {
-  return new Map(
-    Object.entries({
-      Overview,
-      Links,
-      Owners,
-      Events,
-      Why,
-      YAML: Yaml,
-      ...(hasRevisions && { Revisions }),
-      ...(containers && { Scheduling, Logs: ContainerLog, Terminal: ContainerTerminal }),
-    }),
-  )
+function tabsOf({ hasRevisions, containers }: ObjectDetails): [string, ComponentType<TabProps>][] {
+  return Object.entries({
+    Overview,
+    Links,
+    Owners,
+    Events,
+    Why,
+    YAML: Yaml,
+    ...(hasRevisions && { Revisions }),
+    ...(containers && { Scheduling, Logs: ContainerLog, Terminal: ContainerTerminal }),
+  })
 }
 
 function close(): void {
@@ -37,11 +35,22 @@ function close(): void {
   requestAnimationFrame(focusList)
 }
 
+/** The tabs that need no request about the object. */
+const tabsAfterDeletion = ['Overview', 'YAML', 'Logs']
+
+/** Leaves out the state that ended with the object. */
+function asDeleted(object: ObjectDetails): ObjectDetails {
+  const summary = { Status: 'Deleted', Restarts: object.summary['Restarts'] ?? '' }
+  return { ...object, summary, conditions: [], replicas: undefined, hasPods: false }
+}
+
 export function ObjectPanel({ target }: { target: Ref }) {
   const { tab = '' } = useRoute().params
   const [reveal, setReveal] = useState(false)
   const [version, setVersion] = useState(0)
-  const remote = resourcesApi.useCall('object', { ...target, reveal }, { everyMs: 1_500, version })
+  const read = resourcesApi.useCall('object', { ...target, reveal }, { everyMs: 1_500, version })
+  const deleted = ['NotFound', 'UnknownResource'].includes(read.error?.code ?? '') ? read.data : undefined
+  const remote: typeof read = deleted ? { data: asDeleted(deleted) } : read
   const refresh = () => setVersion((count) => count + 1)
   useShortcuts({ Escape: close })
   const tools = (
@@ -52,7 +61,7 @@ export function ObjectPanel({ target }: { target: Ref }) {
           {reveal ? 'Hide values' : 'Reveal values'}
         </button>
       )}
-      {remote.data && <Delete target={target} object={remote.data} refresh={refresh} />}
+      {remote.data && <Delete isDeleted={deleted !== undefined} target={target} object={remote.data} refresh={refresh} />}
       <button type="button" class="quiet" aria-label="Close the details" onClick={close}>
         ✕
       </button>
@@ -62,7 +71,7 @@ export function ObjectPanel({ target }: { target: Ref }) {
     <Card title={target.name} class="object" tools={tools}>
       <Loaded remote={remote}>
         {(object) => {
-          const tabs = tabsOf(object)
+          const tabs = new Map(tabsOf(object).filter(([name]) => !deleted || tabsAfterDeletion.includes(name)))
           const Tab = tabs.get(tab) ?? Overview
           return (
             <>
@@ -77,7 +86,7 @@ export function ObjectPanel({ target }: { target: Ref }) {
   )
 }
 
-function Delete({ target, object, refresh }: Omit<TabProps, 'reveal'>) {
+function Delete({ target, object, refresh, isDeleted }: Omit<TabProps, 'reveal'> & { isDeleted: boolean }) {
   // The panel goes on updating behind the dialog.
   const [seen, setSeen] = useState<Seen>()
   const remove = async (seen: Seen) => {
@@ -87,9 +96,13 @@ function Delete({ target, object, refresh }: Omit<TabProps, 'reveal'>) {
   }
   return (
     <>
-      <button type="button" class="danger" onClick={() => setSeen(object.seen)}>
-        Delete…
-      </button>
+      {isDeleted ? (
+        <Badge tone="bad">Deleted</Badge>
+      ) : (
+        <button type="button" class="danger" onClick={() => setSeen(object.seen)}>
+          Delete…
+        </button>
+      )}
       {seen && (
         <Confirm title={`Delete this ${object.kind}?`} verb="Delete" run={() => remove(seen)} onClose={() => setSeen(undefined)}>
           <strong>{objectKey(target)}</strong> and the objects that belong to it will be deleted.

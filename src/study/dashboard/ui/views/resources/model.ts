@@ -30,7 +30,7 @@ export const useTable = (type: string, namespace = ''): Remote<Table> => resourc
 export const objectKey = ({ namespace, name }: Omit<Ref, 'type'>): string => (namespace ? `${namespace}/${name}` : name)
 
 export function statusTone(status: string): Tone {
-  if (/Err|Fail|BackOff|NotReady|OOM|Evicted|Lost|Invalid/.test(status)) return 'bad'
+  if (/Err|Fail|BackOff|NotReady|OOM|Evicted|Lost|Invalid|Deleted/.test(status)) return 'bad'
   if (/Pending|Creating|Init|Terminating|Unknown|Gated|Disabled/.test(status)) return 'warn'
   return /^(Running|Ready|Active|Bound|Available)$/.test(status) ? 'ok' : 'neutral'
 }

@@ -11,7 +11,7 @@ import { objectKey, resourcesApi, statusTone, type TabProps } from './model.js'
 type Entries = readonly (readonly [string, ComponentChildren])[]
 
 export function Overview(props: TabProps) {
-  const { summary, labels, conditions, containers = [], secret = {}, replicas } = props.object
+  const { summary, labels, conditions, containers = [], secret = {}, replicas, hasPods } = props.object
   const known = Object.entries({ Namespace: props.target.namespace, ...summary }).filter(
     ([name, text]) => name !== 'Name' && text && text !== '<none>',
   )
@@ -30,6 +30,7 @@ export function Overview(props: TabProps) {
   return (
     <div class="scroll">
       {replicas !== undefined && <Scale {...props} />}
+      {hasPods && <Pods {...props} />}
       {Object.entries(sections).map(
         ([title, entries]) =>
           entries.length > 0 && (
@@ -63,6 +64,29 @@ function Scale({ target, object, refresh }: TabProps) {
       </Action>
       {isChanged && <span class="muted">Currently {object.replicas}</span>}
     </form>
+  )
+}
+
+function Pods({ target }: TabProps) {
+  return (
+    <section class="section" aria-label="Pods">
+      <h3>Pods</h3>
+      <Loaded remote={resourcesApi.useCall('pods', target, { everyMs: 1_500 })}>
+        {({ pods, hasMore }) => (
+          <div class="pods">
+            {pods.map((pod) => (
+              <a key={objectKey(pod)} class="choice" href={href('resources', { type: 'pods', object: objectKey(pod) })}>
+                <span class="clip fill">{pod.namespace === target.namespace ? pod.name : objectKey(pod)}</span>
+                <span class="muted">{pod.ready} ready</span>
+                <Badge tone={statusTone(pod.status)}>{pod.status}</Badge>
+              </a>
+            ))}
+            {pods.length === 0 && <p class="choice muted">None</p>}
+            {hasMore && <p class="choice muted">Only the first {pods.length} are listed.</p>}
+          </div>
+        )}
+      </Loaded>
+    </section>
   )
 }
 

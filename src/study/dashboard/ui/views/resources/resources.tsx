@@ -1,6 +1,7 @@
 import './resources.css'
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import type { Kind } from '../../../protocol/resources.js'
+import { focusOn, moveBetweenLinks } from '../../lib/focus.js'
 import { matcher } from '../../lib/format.js'
 import { href, useRoute } from '../../lib/router.js'
 import { ObjectPanel } from './details.js'
@@ -18,6 +19,10 @@ export function ResourcesView() {
   const { type = 'pods', namespace = '', object } = useRoute().params
   const { data: kinds = [] } = resourcesApi.useCall('kinds', {}, { everyMs: 5_000 })
   const [name = '', objectNamespace = ''] = object?.split('/').reverse() ?? []
+  // A link in the panel replaces the panel, which has the focus.
+  useLayoutEffect(() => {
+    if (document.activeElement === document.body) focusOn(document.querySelector<HTMLElement>('.object'))
+  }, [type, object])
   return (
     <div class={object ? 'resources fill with-object' : 'resources fill'}>
       <Kinds kinds={kinds} current={type} namespace={namespace} />
@@ -43,10 +48,12 @@ function Kinds({ kinds, current, namespace }: { kinds: readonly Kind[]; current:
   const [filter, setFilter] = useState('')
   const matches = matcher(filter)
   const sections = sectionsOf(kinds.filter(({ type, kind }) => matches(`${type} ${kind}`)))
+  const listed = sections.flatMap(([, members]) => members.map(({ type }) => type))
+  const tabStop = listed.includes(current) ? current : listed[0]
   const link = (type: string) => href('resources', { type, namespace })
   return (
     <>
-      <nav class="card kinds" aria-label="Kinds">
+      <nav class="card kinds" aria-label="Kinds" onKeyDown={moveBetweenLinks}>
         <header>
           <input
             type="search"
@@ -64,7 +71,14 @@ function Kinds({ kinds, current, namespace }: { kinds: readonly Kind[]; current:
                 {title}
               </h3>
               {members.map(({ type, kind }) => (
-                <a key={type} class="choice" href={link(type)} title={type} aria-current={type === current}>
+                <a
+                  key={type}
+                  class="choice"
+                  href={link(type)}
+                  title={type}
+                  tabIndex={type === tabStop ? 0 : -1}
+                  aria-current={type === current}
+                >
                   <span class="clip">{kind}</span>
                 </a>
               ))}

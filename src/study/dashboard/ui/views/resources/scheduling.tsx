@@ -4,10 +4,10 @@ import { Badge, Empty, Facts, Loaded, Notice } from '../../components/basics.js'
 import { age, plural } from '../../lib/format.js'
 import { podsApi, type TabProps } from './model.js'
 
-export function Scheduling({ object: { uid, conditions } }: TabProps) {
+export function Scheduling({ object: { seen, conditions } }: TabProps) {
   const blocked = conditions.find(({ type, status }) => type === 'PodScheduled' && status === 'False')
   return (
-    <Loaded remote={podsApi.useCall('explain', { uid }, { everyMs: 2_000 })}>
+    <Loaded remote={podsApi.useCall('explain', { uid: seen.uid }, { everyMs: 2_000 })}>
       {(explanation) =>
         explanation ? (
           <Decision explanation={explanation} />

@@ -102,7 +102,7 @@ export function Draft({ target, reveal, refresh }: Omit<TabProps, 'object'>) {
       {problem && <Notice>{problem}</Notice>}
       {review && review.conflicts.length > 0 && (
         <Notice tone="warn">
-          {['Another client changed this object during your edit. Overwrite replaces its value of:', ...review.conflicts].join('\n• ')}
+          {['Another client changed this object meanwhile. Overwrite replaces:', ...review.conflicts].join('\n• ')}
         </Notice>
       )}
       {review ? (

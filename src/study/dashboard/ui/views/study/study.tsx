@@ -2,6 +2,7 @@
 import { useLayoutEffect, useState } from 'preact/hooks'
 import type { Catalog } from '../../../../protocol.js'
 import { Empty, Notice } from '../../components/basics.js'
+import { moveBetweenLinks } from '../../lib/focus.js'
 import { href, setParams, useRoute } from '../../lib/router.js'
 import { Player } from './player.js'
 import { useSession } from './session.js'
@@ -41,22 +42,30 @@ function Study({ onRetry }: { onRetry(): void }) {
 function Picker({ catalogue: { lessons, scenarios }, lesson }: { catalogue: Catalog; lesson: string | undefined }) {
   const { scenario, seed, fixed } = useRoute().params
   const current = lessons.find(({ name }) => name === lesson)
+  const tabStop = [...lessons, ...scenarios].find(({ name }) => name === (lesson ?? scenario)) ?? lessons[0]
+  const tabIndexOf = (name: string) => (name === tabStop?.name ? 0 : -1)
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     setParams({ seed: String(new FormData(event.target as HTMLFormElement).get('seed')).trim() })
   }
   return (
     <div class="card study-picker">
-      <nav class="scroll" aria-label="Runs">
+      <nav class="scroll" aria-label="Runs" onKeyDown={moveBetweenLinks}>
         <h2>Lessons</h2>
         {lessons.map(({ name, title }) => (
-          <a key={name} href={href('study', { lesson: name })} aria-current={name === lesson}>
+          <a key={name} href={href('study', { lesson: name })} tabIndex={tabIndexOf(name)} aria-current={name === lesson}>
             {title}
           </a>
         ))}
         <h2>Cluster scenarios</h2>
         {scenarios.map(({ name, description }) => (
-          <a key={name} href={href('study', { scenario: name, seed })} title={description} aria-current={name === scenario}>
+          <a
+            key={name}
+            href={href('study', { scenario: name, seed })}
+            title={description}
+            tabIndex={tabIndexOf(name)}
+            aria-current={name === scenario}
+          >
             {name}
           </a>
         ))}
