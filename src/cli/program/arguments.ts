@@ -63,3 +63,7 @@ export function instant(text: string): number {
     throw new InvalidArgumentError('It must be a time such as 2026-01-31T12:00:00Z.')
   return value
 }
+
+/** The flag of every bug finder that prints a report. */
+export const verboseReport = (): Option =>
+  new Option('--verbose', 'Print the whole report, with all that was and was not checked').conflicts('json')

@@ -1,7 +1,8 @@
 /** Writes a report as one HTML page, without scripts or external resources. */
+import { grouped } from '../../../base/lists.js'
 import { type Block, isOpenProblem, leadOf, type Report, type ReportProblem } from './model.js'
 import { page, reasonList } from './page.js'
-import { count, text } from './parts.js'
+import { count, table, text } from './parts.js'
 import { folded } from './text.js'
 
 /** These bound the size of the page. `entries` is for each list. */
@@ -34,7 +35,7 @@ ${listHtml(
   reasons.filter((reason) => reason !== leadOf(report)),
   'reasons',
 )}${ofProblems.join('')}
-${[...sections, ...scope].map((block) => section(block.title, sectionHtml(block))).join('\n')}`,
+${[...grouped([...sections, ...scope], (block) => block.title)].map(([heading, blocks]) => section(heading, blocks.map(sectionHtml).join(''))).join('\n')}`,
     report.style,
   )
 }
@@ -56,7 +57,7 @@ function sectionHtml({ html, lines = [], form }: Block): string {
 }
 
 /** An aligned line that wraps keeps its indentation. */
-function linesHtml(lines: readonly string[], form: Block['form']): string {
+export function linesHtml(lines: readonly string[], form: Block['form']): string {
   if (!form || lines.length === 0) return lines.map(clipped).join('<br>')
   const aligned = (line: string): string => `<span style="--indent:${line.search(/\S|$/) + 2}ch">${clipped(line) || ' '}</span>`
   return `<pre>${form === 'verbatim' ? text(lines.join('\n')) : lines.map(aligned).join('')}</pre>`
@@ -64,6 +65,15 @@ function linesHtml(lines: readonly string[], form: Block['form']): string {
 
 const listHtml = (items: readonly string[], kind: string): string =>
   reasonList(items.slice(0, limits.entries).map(cut), kind) + overflow(items)
+
+/** Empty if there is no row. */
+export const tableHtml = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
+  rows.length > 0
+    ? table(
+        head,
+        rows.slice(0, limits.entries).map((cells) => cells.map(cut)),
+      ) + overflow(rows)
+    : ''
 
 export const remark = (sentence: string): string => `<p class="meta">${clipped(sentence)}</p>`
 
@@ -76,4 +86,4 @@ const cut = (value: string): string =>
     : value
 
 /** Cuts and escapes text. */
-const clipped = (value: string): string => text(cut(value))
+export const clipped = (value: string): string => text(cut(value))

@@ -16,7 +16,9 @@ export function junitOf(report: Report): string {
     lines: [...ofVerdict, ...reasons],
   }
   const ofProblems = problems.flatMap((one): TestCase[] =>
-    one.testCase ? [{ ...one.testCase, tag: problemTags[one.status], message: one.headline, lines: problemLines(one, verbose) }] : [],
+    one.testCase
+      ? [{ ...one.testCase, tag: problemTags[one.status], message: one.brief ?? one.headline, lines: problemLines(one, verbose) }]
+      : [],
   )
   const rest = textOf({ ...report, problems: problems.filter((one) => !isOpenProblem(one) && !one.testCase) }, verbose)
   return junitSuite(title, [verdict, ...ofProblems, ...(junit.cases ?? [])], [rest], junit.durationMs, junit.startedAt)

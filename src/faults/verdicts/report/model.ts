@@ -29,6 +29,8 @@ export interface ReportProblem {
   readonly headline: string
   /** Where to repair it, such as 'web.yaml:13'. */
   readonly place?: string | undefined
+  /** Stands for an excused problem where it is not shown in full, such as 'Accepted: its id (the reason)'. Default: the headline. */
+  readonly brief?: string | undefined
   /** In this order: the fewest steps that cause it, the evidence, any remedy, and the command that replays it. */
   readonly blocks: readonly Block[]
   /** Its own case in JUnit XML. Without one, it is part of the verdict's case. */
@@ -47,7 +49,7 @@ export interface Report {
   /** What was checked, and what was not. Put first what is particular to this input, because the text shows only the first few. */
   readonly checked: readonly string[]
   readonly notChecked: readonly string[]
-  /** Further parts. Give `linesMax: 0` to whatever a reader needs neither to understand the outcome nor to act. */
+  /** Further parts. In HTML, those with the same title share a heading. Give `linesMax: 0` to whatever a reader needs neither to understand the outcome nor to act. */
   readonly sections?: readonly Block[]
   /** Such as 'Troupe 0.5.0', from producerOf(). */
   readonly producer: string

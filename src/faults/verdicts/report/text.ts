@@ -14,21 +14,22 @@ export interface TextOptions {
 }
 
 /** Outside the verbose text: the characters of the lines "Checked" and "Not checked", and the number of notes. */
-const scopeLengthMax = 200
+const scopeLengthMax = 300
 const notesMax = 5
 const labelWidthMax = 13
 const widthMin = 40
 
+const reasonTitles = { passed: 'Also', failed: 'Also', inconclusive: 'Inconclusive', aborted: 'Aborted' } as const
 const labels = { failed: '', unconfirmed: 'Unconfirmed: ', excused: '', note: 'Note: ' } as const
 
 export function textOf(report: Report, options: TextOptions = {}): string {
   const { verbose = false, hint, more = [] } = options
   const { problems, reasons, outcome, summary, producer, sections = [] } = report
   const inFull = problems.filter((one) => verbose || isOpenProblem(one))
-  const brief = problems.filter((one) => !inFull.includes(one)).map(headlineOf)
+  const brief = problems.filter((one) => !inFull.includes(one)).map((one) => one.brief ?? headlineOf(one))
   const isFailed = outcome === 'failed' && !verbose
   const scope: Block[] = [
-    { title: outcome === 'inconclusive' ? 'Inconclusive' : 'Also', lines: reasons },
+    { title: reasonTitles[outcome], lines: reasons },
     ...sections,
     { title: 'Checked', lines: verbose ? report.checked : isFailed ? [] : firstOf(report.checked) },
     { title: 'Not checked', lines: verbose ? report.notChecked : isFailed ? [] : firstOf(report.notChecked) },
@@ -64,7 +65,7 @@ export function blockLines(blocks: readonly Block[], indent: string, { verbose, 
   )
 }
 
-/** As many items as fit in about two lines, joined into one. */
+/** As many items as fit in about three lines, joined into one. */
 function firstOf(items: readonly string[]): string[] {
   let length = 0
   const kept = items.filter((item, i) => (length += item.length) <= scopeLengthMax || i === 0)
