@@ -9,7 +9,6 @@ type SameName =
   | 'serviceAccount'
   | 'faults'
   | 'ignore'
-  | 'plan'
   | 'chart'
   | 'values'
   | 'set'
@@ -33,6 +32,7 @@ type SameName =
 type Duration = 'budget' | 'settle' | 'recovery' | 'repairTimeout' | 'timeout' | 'startTimeout' | 'resetTimeout' | 'installTimeout'
 
 export interface HuntFlags extends Pick<HuntOptions, SameName>, Readonly<Partial<Record<Duration, number>>> {
+  readonly plan?: string
   readonly workload?: string
   readonly workloadCommand?: string
   readonly standIns?: string
@@ -51,6 +51,7 @@ export interface HuntFlags extends Pick<HuntOptions, SameName>, Readonly<Partial
   readonly runtime?: RuntimePreference
   readonly json?: boolean
   readonly quiet?: boolean
+  readonly verbose?: boolean
 }
 
 const inShell = (command: string | undefined): string[] | undefined => (command === undefined ? undefined : ['/bin/sh', '-c', command])
@@ -60,7 +61,8 @@ const needsCrds = ({ manifests = [], chart, workloadCommand }: HuntFlags): boole
   [manifests].flat().length === 0 && !chart && !workloadCommand
 
 export function optionsOf(flags: HuntFlags, command: readonly string[], name: string, resultFile: string): HuntOptions {
-  const { workloadCommand, check, reset, image, field, resume, nodes, runtime, out, report, junit, json, quiet, name: _, ...rest } = flags
+  const { workloadCommand, check, reset, image, field, resume, nodes, runtime, out, report, junit, name: _, ...ofHunt } = flags
+  const { json, quiet, verbose, ...rest } = ofHunt
   const { budget, settle, recovery, repairTimeout, timeout, startTimeout, resetTimeout, installTimeout, standIns, service, ...same } = rest
   const workload = workloadCommand ? { command: inShell(workloadCommand) } : flags.workload
   return {

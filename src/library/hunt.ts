@@ -33,9 +33,7 @@ import { readWorkload, type Workload } from '../finders/hunt/workload.js'
 import { readDocument } from '../kubernetes/client/drivers/user-file.js'
 
 export type { Point } from '../finders/hunt/point-types.js'
-export { htmlReport } from '../finders/hunt/report-html.js'
-export { junitReport } from '../finders/hunt/report-junit.js'
-export { textReport } from '../finders/hunt/report-text.js'
+export { htmlReport, junitReport, textReport } from '../finders/hunt/report/formats.js'
 export { mergeHunts } from '../finders/hunt/search/shards.js'
 export type {
   AcceptedFinding,
@@ -77,6 +75,7 @@ interface Inputs {
 /**
  * Tests an operator on temporary clusters. Findings are part of the result. If a run without faults does not work, it rejects with
  * 'OperatorFailed', 'NotSettled', 'NoWrites', 'WorkloadFailed', 'CheckFailed' or 'ResetFailed'. A stand-in that ends gives 'StandInFailed'.
+ * If those runs work but have a failure, such as writes that are always refused, the result is inconclusive and has no tested point.
  * After an abort, the error's `details.result` is the result so far, if the points were known.
  */
 export async function hunt(options: HuntOptions): Promise<HuntResult> {

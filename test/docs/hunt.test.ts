@@ -9,7 +9,7 @@ import { noKubectl } from '../support/kubectl.js'
 
 const page = 'docs/guides/hunt.md'
 const timeout = 600_000
-const withoutTimes = (text: string): string => text.replace(/^ +\d+ ms/gm, '')
+const withoutTimes = (text: string): string => text.replace(/ +\d+ ms/gm, '')
 
 function applyDiff(file: string, diff: string): void {
   const side = (sign: string): string =>
@@ -34,24 +34,25 @@ t.test('a bug is found, replayed and fixed', { timeout }, async (t) => {
   const finding = block('Read the finding', 'text')
   const { stdout } = await sh(block('Find a bug', 'sh'), 6)
   t.match(withoutTimes(stdout), withoutTimes(finding))
-  t.match(stdout, `Id: ${parse(block('Accept a finding', 'yaml'))[0].id}`)
+  t.match(stdout, `id: ${parse(block('Accept a finding', 'yaml'))[0].id}`)
   t.match(readFileSync(join(dir, 'widgets/hunt-results/report.html'), 'utf8'), 'ConfigMap default/demo is missing')
 
   const replay = `cd widgets\n${block('Replay it', 'sh')}`
+  t.match(stdout, block('Replay it', 'sh').trim().replace('npx ', ''), 'the report prints this command')
   t.match((await sh(replay, 6)).stdout, finding.split('Timeline')[0], 'the plan file reproduces the finding')
   applyDiff(join(dir, 'widgets/operator.mjs'), block('Fix it', 'diff'))
-  t.match((await sh(replay)).stdout, 'passed: 0 findings in 1 point')
+  t.match((await sh(replay)).stdout, 'Outcome: passed (0 findings in 1 fault point')
 })
 
 t.test('the fixed operator passes every fault', { timeout }, async (t) => {
   const { sh, block } = fixedExample(t)
-  t.match((await sh(block('Fix it', 'sh'))).stdout, /^passed: 0 findings in \d\d+ points/m)
+  t.match((await sh(block('Fix it', 'sh'))).stdout, /^Outcome: passed \(0 findings in \d\d+ fault points/m)
 })
 
 t.test('the workload file, with the chaos plan and from the library', { timeout }, async (t) => {
   const { sh, js, block } = fixedExample(t)
   const command = block('Fix it', 'sh').replace('--sample widget.yaml', '--workload steps.yaml --plan pause.yaml')
-  t.match((await sh(command)).stdout, 'passed: 0 findings in 1 point')
+  t.match((await sh(command)).stdout, 'Outcome: passed (0 findings in 1 fault point')
   await js(block('From a test', 'js'))
 })
 

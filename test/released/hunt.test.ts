@@ -47,8 +47,8 @@ t.test('a stored `verdict` is read as the `outcome`', async (t) => {
   for (const old of [plans.json('half-created/result.json'), ...mergeable]) {
     const result = migrateResult(old)
     t.same([result.outcome, 'verdict' in result], ['failed', false])
-    t.match(textReport(old), /^failed: /m)
-    for (const line of old.checked ?? []) t.match(textReport(old), line)
+    t.match(textReport(old), /^Outcome: failed /m)
+    for (const line of old.checked ?? []) t.match(textReport(old, { verbose: true }), line)
   }
   for (const old of mergeable) t.has(mergeHunts([old]), { outcome: 'failed', points: old.points })
 })

@@ -1,30 +1,31 @@
 /** `troupe hunt`: runs a hunt, shows its progress, and writes the report and the plan files. */
 
 import { once } from 'node:events'
-import { access, constants, rm } from 'node:fs/promises'
+import { access, constants } from 'node:fs/promises'
 import { constants as os } from 'node:os'
 import { dirname, join } from 'node:path'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { makeDirectory } from '../../base/machine/make-directory.js'
-import { shellOf } from '../../base/shell.js'
 import { failedStartHtml } from '../../faults/verdicts/report/diagnostics.js'
 import { count } from '../../faults/verdicts/report/parts.js'
 import { keyVariable, sharedKey } from '../../finders/hunt/drivers/learning-key.js'
 import { ifRewritable, writeText } from '../../kernel/trace/drivers/save.js'
-import { toYaml } from '../../kubernetes/api/codec/yaml-text.js'
-import { type HuntProgress, type HuntResult, htmlReport, hunt, junitReport, textReport } from '../../library/hunt.js'
+import { type HuntProgress, type HuntResult, hunt } from '../../library/hunt.js'
 import type { Cluster } from '../../library/index.js'
 import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { type HuntFlags, optionsOf } from '../hunt-options.js'
+import { HuntOutput } from '../hunt-output.js'
+import { replayCommand } from '../hunt-replay.js'
 import { publish } from '../local-clusters/publish.js'
 import { find } from '../local-clusters/registry.js'
 import { print } from '../output.js'
 import { progressBar } from '../progress.js'
+import { clearProgress, note, showProgress } from '../report-output.js'
 
 const barWidth = 20
 
 export async function runHunt(flags: HuntFlags, command: readonly string[]): Promise<number> {
-  const { out, report = join(out, flags.plan ? 'replay.html' : 'report.html'), junit, quiet, json = false } = flags
+  const { out, report = join(out, flags.plan ? 'replay.html' : 'report.html'), junit, quiet } = flags
   const resultFile = join(out, 'hunt-result.json')
   const options = optionsOf(flags, command, await freeName(flags.name), resultFile)
   await makeFolders(out, report, junit)
@@ -37,9 +38,12 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
     const unpublish = await publishHunt(cluster, flags.name !== undefined, () => stopped.abort(exitCodes.inconclusive))
     unpublished.set(cluster.name, Promise.allSettled([ended.aborted ? unpublish() : once(ended, 'abort').then(unpublish)]))
   }
-  const save = resultWriter(flags.plan ? undefined : resultFile)
+  const output = new HuntOutput({
+    resultFile: flags.plan ? undefined : resultFile,
+    replayCommand: (planFile, result, isSaved) => replayCommand(flags, result.command, flags.plan ?? planFile, isSaved),
+  })
   const [earlyReport, earlyJunit] = await Promise.all([report, junit].map(ifRewritable))
-  const onResult = (result: HuntResult): Promise<unknown> => save(result, earlyReport, earlyJunit)
+  const onResult = (result: HuntResult): Promise<void> => output.save(result, earlyReport, earlyJunit)
   let result: HuntResult | undefined
   try {
     result = await hunt({
@@ -47,62 +51,33 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
       onCluster,
       ...(!flags.learnOnly && { onResult }),
       signal: stopped.signal,
-      ...(!quiet && { onProgress: showProgress, onProject: showChoices }),
+      ...(!quiet && { onProgress, onProject: (choices) => choices.forEach(note) }),
     })
   } catch (error) {
     const html = failedStartHtml(error)
     const file = join(out, 'failed-start.html')
     if (html) await writeText(file, html)
-    if (html && !quiet) process.stderr.write(`${process.stderr.isTTY ? '\r\x1b[2K' : ''}The pods, events and logs are in ${file}\n`)
+    if (html && !quiet) note(`The pods, events and logs are in ${file}`)
     if (!stopped.signal.aborted) throw error
     result = Object(error).details?.result
   } finally {
-    if (process.stderr.isTTY && !quiet) process.stderr.write('\r\x1b[2K')
+    clearProgress()
     await Promise.all(unpublished.values())
   }
   if (!result) return stopped.signal.reason
-  if (flags.learnOnly && result.points.length > 0) {
-    print(result, json, ({ points }) => `Saved the runs without faults in ${options.learning}. They give ${count(points.length, 'point')}.`)
+  if (flags.learnOnly && result.points.length > 0 && !result.failuresWithoutFaults) {
+    print(
+      result,
+      flags.json === true,
+      ({ points }) => `Saved the runs without faults in ${options.learning}. They give ${count(points.length, 'point')}.`,
+    )
     if (!sharedKey())
       process.stderr.write(`Only hunts in this directory can read them. For shards elsewhere, set ${keyVariable} in every job.\n`)
     return exitCodes.ok
   }
-  if (flags.learnOnly) print(result, json, textReport)
-  else await reportHunt(result, { report, junit, json, quiet }, save)
+  if (!flags.learnOnly) await output.save(result, report, junit)
+  output.print(result, flags, flags.learnOnly ? undefined : report)
   return stopped.signal.aborted ? stopped.signal.reason : exitCodeByOutcome[result.outcome]
-}
-
-/** Prints a final result, and writes its files. */
-export async function reportHunt(
-  result: HuntResult,
-  { report, junit, json, quiet }: { report: string; junit: string | undefined; json: boolean; quiet?: boolean | undefined },
-  save: ReturnType<typeof resultWriter>,
-): Promise<void> {
-  print(result, json, textReport)
-  for (const [i, file] of (await save(result, report, junit)).entries())
-    process.stderr.write(`Reproduce finding ${i + 1} with --plan ${shellOf(process).word(file)}\n`)
-  if (!quiet) process.stderr.write(`Report: ${report}\n`)
-}
-
-/**
- * The function writes the reports, and resolves with the findings' plan files. A replay has no `resultFile` and writes no plans, so that
- * the files of the hunt that it came from stay.
- */
-export function resultWriter(resultFile: string | undefined) {
-  let plans: string[] = []
-  return async (result: HuntResult, report: string | undefined, junit: string | undefined): Promise<string[]> => {
-    if (resultFile) {
-      const fileOf = (i: number): string => join(dirname(resultFile), `finding-${i + 1}.yaml`)
-      await writeText(resultFile, JSON.stringify(result))
-      for (const [i, { plan }] of result.findings.entries()) await writeText(fileOf(i), toYaml(plan))
-      // Two findings can turn out to be one.
-      for (const file of plans.slice(result.findings.length)) await rm(file, { force: true })
-      plans = result.findings.map((_, i) => fileOf(i))
-    }
-    if (report) await writeText(report, htmlReport(result))
-    if (junit) await writeText(junit, junitReport(result))
-    return plans
-  }
 }
 
 async function freeName(name: string | undefined): Promise<string> {
@@ -133,13 +108,9 @@ async function publishHunt(cluster: Cluster, isNameGiven: boolean, down: () => v
   } catch (error) {
     // Hunts that start together, such as shards, all find the default name free.
     if (isNameGiven || codeOf(error) !== 'InvalidOption') throw error
-    process.stderr.write(`${messageOf(error)}. The hunt goes on, but ps, kill and trace cannot reach it.\n`)
+    note(`${messageOf(error)}. The hunt goes on, but ps, kill and trace cannot reach it.`)
     return async () => {}
   }
-}
-
-function showChoices(choices: readonly string[]): void {
-  for (const choice of choices) process.stderr.write(`${choice}\n`)
 }
 
 /** Coarse, because it is an estimate. */
@@ -154,11 +125,10 @@ function progressLine({ phase, done, of, findings, description, step, remainingM
   return `${phase} ${done + 1}/${of}${findings > 0 ? `, ${findings} found` : ''}${left}: ${step ?? description}`
 }
 
-function showProgress(progress: HuntProgress): void {
-  const { stderr } = process
+function onProgress(progress: HuntProgress): void {
+  const { isTTY } = process.stderr
   const line = progressLine(progress)
-  if (progress.notice) stderr.write(`${stderr.isTTY ? '\r\x1b[2K' : ''}${progress.notice}\n`)
-  if (progress.notice && !stderr.isTTY) return
-  const bar = progressBar(progress.done / progress.of, barWidth)
-  stderr.write(stderr.isTTY ? `\r\x1b[2K${`${bar} ${line}`.slice(0, (stderr.columns || 80) - 1)}` : `${line}\n`)
+  if (progress.notice) note(progress.notice)
+  if (isTTY) showProgress(`${progressBar(progress.done / progress.of, barWidth)} ${line}`)
+  else if (!progress.notice) showProgress(line)
 }

@@ -2,6 +2,7 @@
 import { readFile, realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { shellOf } from '../../base/shell.js'
 import { formatPlan } from '../../faults/plan/plan.js'
 import { reportJunit } from '../../faults/report/junit.js'
 import { formatDuration } from '../../faults/verdicts/duration.js'
@@ -16,14 +17,16 @@ import type { HuntResult } from '../../finders/hunt/types.js'
 import { writeText } from '../../kernel/trace/drivers/save.js'
 import { unreadable } from '../../kubernetes/client/drivers/user-file.js'
 import { exitCodeByOutcome } from '../exit-codes.js'
+import { HuntOutput } from '../hunt-output.js'
 import { print } from '../output.js'
-import { makeFolders, reportHunt, resultWriter } from './hunt.js'
+import { makeFolders } from './hunt.js'
 
 interface MergeFlags {
   readonly out: string
   readonly report?: string
   readonly junit?: string
   readonly json?: boolean
+  readonly verbose?: boolean
 }
 
 /** One of `hunt` and `search` is set. */
@@ -36,8 +39,12 @@ interface Input {
 const resultName = 'hunt-result.json'
 const invalid = (problem: string): CodedError => new CodedError('InvalidOption', `Cannot merge the results: ${problem}`)
 
+/** A result does not record the flags of its hunt. */
+const replayOfShards = (planFile: string): string =>
+  `troupe hunt --plan ${shellOf(process).word(planFile)}, followed by the manifests, workload and operator of the shards`
+
 export async function merge(flags: MergeFlags, paths: readonly string[]): Promise<number> {
-  const { out, report = join(out, 'report.html'), junit, json = false } = flags
+  const { out, report = join(out, 'report.html'), junit } = flags
   const inputs = (await Promise.all(paths.map(readResult))).flat()
   const hunts = inputs.flatMap(({ hunt }) => hunt ?? [])
   const searches = inputs.flatMap(({ search }) => search ?? [])
@@ -50,7 +57,9 @@ export async function merge(flags: MergeFlags, paths: readonly string[]): Promis
   await makeFolders(out, report, junit)
   if (searches.length > 0) return reportSearch({ ...flags, report }, searches)
   const result = mergeHunts(hunts)
-  await reportHunt(result, { report, junit, json }, resultWriter(join(out, resultName)))
+  const output = new HuntOutput({ resultFile: join(out, resultName), replayCommand: replayOfShards })
+  await output.save(result, report, junit)
+  output.print(result, flags, report)
   return exitCodeByOutcome[result.outcome]
 }
 

@@ -28,7 +28,7 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
     'Workload:': 'workload workload-command explore field',
     'Faults:': 'faults service random seed',
     'Verdict:': 'accepted fail-on allow-partial ignore allow-drift check reset',
-    'Output:': 'out report junit json quiet help',
+    'Output:': 'out report junit json verbose quiet help',
     'Cluster:': 'runtime nodes stand-ins name',
     'Time limits:': 'timeout settle recovery repair-timeout install-timeout start-timeout reset-timeout',
     'Advanced:': 'resume shard learn-only no-shrink shrink whole-runs',

@@ -2,7 +2,7 @@
 
 import { type Command, Option } from 'commander'
 import { harms, huntFaults } from '../../finders/hunt/types.js'
-import { collected, duration, integer, type Run, repeated, wordsOf } from './arguments.js'
+import { collected, duration, integer, type Run, repeated, verboseReport, wordsOf } from './arguments.js'
 import { takeTrailingCommand } from './trailing-command.js'
 
 export function addHunt(program: Command, run: Run): void {
@@ -65,13 +65,13 @@ export function addHunt(program: Command, run: Run): void {
     .option('--recovery <duration>', 'Idle time allowed for repairing a wrong state (default: 5s)', duration)
     .option(
       '--repair-timeout <duration>',
-      'Further time for a repair on a timer (default: 75s, within 2 to 30 times --recovery; up to 330s if a restart repairs the state)',
+      'Further time for a repair on a timer (default: 75s, within 2 to 30 times --recovery; up to 330s if its metrics show a timer)',
       duration,
     )
     .option('--timeout <duration>', 'Limit for starting, for one step and for settling (default: 60s)', duration)
     .option('--start-timeout <duration>', "Limit for the cluster's start", duration)
     .option('--reset-timeout <duration>', 'Limit for resetting the cluster, and for --reset (default: 60s)', duration)
-    .option('--out <dir>', "Folder for the findings' plan files, the report and hunt-result.json", 'hunt-results')
+    .option('--out <dir>', "Folder for the failures' plan files, the report and hunt-result.json", 'hunt-results')
     .option('--report <file>', 'Path of the HTML report (default: report.html, or replay.html with --plan, in the --out folder)')
     .option('--junit <file>', 'Also write the result as JUnit XML')
     .option('--name <name>', 'Cluster name, for ps, kill and trace (default: hunt, or hunt-PID if that is taken)')
@@ -81,6 +81,7 @@ export function addHunt(program: Command, run: Run): void {
       'Container runtime of the pods that the operator creates. Unlike in troupe up, the default is sim, whose pods run nothing',
     )
     .option('--json', 'Print the full result as JSON')
+    .addOption(verboseReport())
     .option('-q, --quiet', 'Do not show progress')
     .action((command: string[], options) => run(async () => (await import('../commands/hunt.js')).runHunt(options, command)))
   takeTrailingCommand(hunt)

@@ -1,6 +1,6 @@
 /** `troupe merge`. */
 import type { Command } from 'commander'
-import type { Run } from './arguments.js'
+import { type Run, verboseReport } from './arguments.js'
 
 export function addMerge(program: Command, run: Run): void {
   program
@@ -14,5 +14,6 @@ export function addMerge(program: Command, run: Run): void {
     .option('--report <file>', 'Path of the HTML report (default: report.html in the --out folder)')
     .option('--junit <file>', 'Also write the result as JUnit XML')
     .option('--json', 'Print the full result as JSON')
+    .addOption(verboseReport())
     .action((paths: string[], options) => run(async () => (await import('../commands/merge.js')).merge(options, paths)))
 }

@@ -8,7 +8,8 @@ const isSecretField = (object: string, path: string): boolean =>
   object.startsWith('Secret ') && /^(data|metadata\.annotations)\./.test(path) && !path.endsWith(actionPaths.renewed)
 const namePath = /(\.(name|namespace|kind|instance)|Name)$/
 
-export function maskEvidence(secrets: SecretValues, { differences, failures, causes, timeline, output, diagnostics }: Evidence): Evidence {
+export function maskEvidence(secrets: SecretValues, evidence: Evidence): Evidence {
+  const { differences, failures, causes, steps, timeline, output, diagnostics } = evidence
   return {
     differences: differences.map((difference) => ({
       ...difference,
@@ -22,6 +23,7 @@ export function maskEvidence(secrets: SecretValues, { differences, failures, cau
     })),
     failures: failures.map((failure) => ({ ...failure, message: secrets.mask(failure.message) })),
     ...(causes && { causes: secrets.maskData(causes) }),
+    ...(steps && { steps: steps.map((step) => secrets.mask(step)) }),
     timeline: timeline.map((entry) => ({
       ...entry,
       ...(entry.subject && { subject: secrets.mask(entry.subject, true) }),

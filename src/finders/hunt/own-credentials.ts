@@ -10,7 +10,9 @@ const url = /:\/\/[^\s"'/]+@/g
 
 type Pair = readonly [name: string, value: string | undefined]
 
-export function ownCredentials(settings: Settings, env: Readonly<Record<string, string | undefined>>): SecretEntry[] {
+type Programs = Pick<Settings, 'command' | 'service' | 'check' | 'reset' | 'set'>
+
+export function ownCredentials(settings: Programs, env: Readonly<Record<string, string | undefined>>): SecretEntry[] {
   const { command, service = [], check = [], reset = [], set = [] } = settings
   const lines = [command, service, check, reset, set].map((words) => words.join(' '))
   const pairs: Pair[] = [

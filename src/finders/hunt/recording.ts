@@ -12,6 +12,8 @@ export interface Exchange {
   readonly request: ClientRequest
   /** Undefined until the response begins. */
   status?: number
+  /** For a write that was refused: the API server's message. */
+  refusal?: string
 }
 
 /** A request of the operator that changed a compared object. */
@@ -21,7 +23,7 @@ export interface Write extends Exchange {
   readonly event: StoredEvent
 }
 
-/** A call of the operator to its outside service. It has none of the call's headers, query values or bodies. */
+/** A call of the operator to its outside service. It has none of the request's headers, query values or body. */
 export interface Call {
   readonly change: number
   /** Such as 'CreateQueue' or 'DELETE /buckets/b-17'. */
@@ -33,6 +35,8 @@ export interface Call {
   readonly writesBefore: number
   /** Undefined until the response begins. */
   status?: number
+  /** The start of the response's body, if that reports an error. */
+  refusal?: string
   /** Set on a write if a read showed its effect before the next write. */
   isReadBack?: boolean
 }
@@ -65,11 +69,14 @@ export function survivorsOf(events: readonly StoredEvent[]): StoredEvent[] {
 
 export const statusOf = ([first]: readonly ApiFrame[]): number => (first && 'head' in first ? first.head.status : 500)
 
+export const textOfResponse = (response: readonly ApiFrame[]): string =>
+  new TextDecoder().decode(joinBytes(response.flatMap((frame) => ('bytes' in frame ? [frame.bytes] : []))))
+
 /** The event that a write caused, among those since it was sent. */
 export function effectOf(request: ClientRequest, response: readonly ApiFrame[], events: readonly StoredEvent[]): StoredEvent | undefined {
   if (statusOf(response) >= 300) return undefined
   // The uid of a created object is plain text in JSON, protobuf and CBOR responses alike.
-  const body = request.name ? '' : new TextDecoder().decode(joinBytes(response.flatMap((frame) => ('bytes' in frame ? [frame.bytes] : []))))
+  const body = request.name ? '' : textOfResponse(response)
   const isOwn = ({ metadata }: KubeObject): boolean => request.verb !== 'create' || !body || body.includes(metadata.uid ?? '')
   return events.find((event) => concerns(request, event) && isOwn(event.object))
 }

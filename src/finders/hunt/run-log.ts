@@ -10,8 +10,9 @@ import type { Hooks } from './faults/fault.js'
 import { type Creation, creationsOf, deletionsOf, nameOf, transientsOf } from './lifetimes.js'
 import type { StoredEvent } from './observer.js'
 import type { State } from './oracle.js'
-import { type Call, type Change, type Exchange, effectOf, type Recording, statusOf, type Write } from './recording.js'
+import { type Call, type Change, type Exchange, effectOf, type Recording, statusOf, textOfResponse, type Write } from './recording.js'
 import { type ClientRequest, objectId, stableId } from './requests.js'
+import { fieldsIn } from './service/body.js'
 import { actionsOf } from './skipped-actions.js'
 import type { Testbed } from './testbed.js'
 import type { TimelineEntry } from './types.js'
@@ -115,7 +116,8 @@ export class RunLog implements Recording {
     }
   }
 
-  async #write(injector: Hooks, { change, request }: Exchange, send: () => AsyncIterable<ApiFrame>): Promise<ApiFrame[]> {
+  async #write(injector: Hooks, exchange: Exchange, send: () => AsyncIterable<ApiFrame>): Promise<ApiFrame[]> {
+    const { change, request } = exchange
     const { observer, read } = this.#testbed
     await injector.beforeWrite?.(request)
     const offset = this.events.length
@@ -124,6 +126,7 @@ export class RunLog implements Recording {
     await observer.catchUp()
     this.#signal.throwIfAborted()
     const status = statusOf(frames)
+    if (status >= 400) exchange.refusal = new Map(fieldsIn(textOfResponse(frames))).get('message') ?? ''
     const event = effectOf(request, frames, this.events.slice(offset))
     const object = event ? objectId(event.object.metadata) : request.object
     if (event && read(event.object)) this.writes.push({ change, request, status, object: stableId(event.object), event })

@@ -12,6 +12,8 @@ export type StepRun = Pick<RunControl, 'testbed' | 'settleMs' | 'track'> & {
   readonly faultOffset: number | undefined
 }
 
+export const stillWaiting = ({ description }: Step): string => `Step "${description}" is still waiting, and the operator is idle`
+
 /** Returns the time that it took. Throws 'WorkloadFailed'. */
 export async function runStep(step: Step, run: StepRun, test: RunOptions['test'], stopped: AbortSignal): Promise<number> {
   const { cluster, clock, settings, operator } = run.testbed
@@ -21,10 +23,15 @@ export async function runStep(step: Step, run: StepRun, test: RunOptions['test']
   const over = new AbortController()
   const signal = AbortSignal.any([stopped, over.signal])
   let overdueAt: number | undefined
-  async function giveUp({ recoveryMs, stepMs, repairMs }: NonNullable<typeof test>): Promise<void> {
+  async function giveUp({ recoveryMs, stepMs, repairMs, onUnrepaired }: NonNullable<typeof test>): Promise<void> {
     await checker.untilIdle(() => recoveryMs + stepMs + 2 * run.settleMs, signal)
     overdueAt = clock.monotonic()
-    if (run.faultOffset !== undefined) await sleep(clock, repairMs(withChecks(checker.symptoms(), ['WorkloadFailed'])), signal)
+    const symptoms = withChecks(checker.symptoms(), ['WorkloadFailed'])
+    const deadline = overdueAt + (run.faultOffset === undefined ? 0 : repairMs(symptoms))
+    while (clock.monotonic() < deadline) {
+      onUnrepaired(symptoms, clock.monotonic() - overdueAt)
+      await sleep(clock, Math.min(settings.settleMs, deadline - clock.monotonic()), signal)
+    }
     over.abort()
   }
   if (test && 'point' in test.plan) run.track(giveUp(test))
@@ -35,10 +42,10 @@ export async function runStep(step: Step, run: StepRun, test: RunOptions['test']
     return clock.monotonic() - began
   } catch (error) {
     const isGivenUp = over.signal.aborted
-    const problem = isGivenUp ? 'is still waiting, and the operator is idle' : `failed: ${messageOf(error)}`
+    const message = isGivenUp ? stillWaiting(step) : `Step "${step.description}" failed: ${messageOf(error)}`
     const isTimeout = !isGivenUp && clock.monotonic() - began >= 0.99 * timeoutMs
     const cause = isGivenUp ? undefined : codeOf(error)
-    throw new CodedError('WorkloadFailed', `Step "${step.description}" ${problem}`, { details: { isTimeout, cause } })
+    throw new CodedError('WorkloadFailed', message, { details: { isTimeout, cause } })
   } finally {
     over.abort()
   }

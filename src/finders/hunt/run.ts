@@ -20,11 +20,12 @@ import type { ClientRequest } from './requests.js'
 import { operatorError, referenceRunError, symptomCodes, throwWithDiagnostics } from './run-errors.js'
 import { RunLog, requestsMax, type Send } from './run-log.js'
 import { isReference, type RunOptions } from './run-options.js'
+import { stillWaiting } from './run-step.js'
 import { CallLog, repeatsMax } from './service/call-log.js'
 import { adviceOnService, checkService } from './service/health.js'
 import { StateChecker } from './state-checker.js'
 import type { Testbed } from './testbed.js'
-import type { Effect, Failure, Point } from './types.js'
+import type { Effect, Evidence, Failure, Point } from './types.js'
 import { WorkloadRunner } from './workload-runner.js'
 
 const exitsMax = 5
@@ -104,8 +105,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
         .catch((error: unknown) => throwWithDiagnostics(this.testbed, error))
       if (this.checker.isWrong) this.diagnostics = await observer.recorder.collect()
       this.unretried = this.#findUnretried()
-      if (this.checker.isWrong && !this.signal.aborted && this.#options.test?.triesRestart(this.unretried !== undefined))
-        await this.#tryRestart()
+      if (this.checker.isWrong && (await this.#shouldTryRestart())) await this.#tryRestart()
     } finally {
       this.#ended.abort()
       this.workload.hurry.end()
@@ -132,6 +132,20 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     if (!compared || !reference) return { differences: [], symptoms: [] }
     const { differences, symptoms } = judge(this, this.testbed.read, oracle, compared)
     return { differences: inOrderOfCause(differences, symptoms, this, reference), symptoms }
+  }
+
+  /** What is wrong now, while the run waits for a repair. */
+  evidenceSoFar(): Evidence {
+    const { step, isInStep } = this.workload
+    const [reference] = this.references
+    const differences = this.checker.compare()
+    return {
+      differences: reference ? inOrderOfCause(differences, this.checker.symptoms(), this, reference) : differences,
+      failures: step && isInStep ? [{ check: 'WorkloadFailed', message: stillWaiting(step) }] : [],
+      steps: this.changes.map(({ description }) => description),
+      timeline: [...this.timeline],
+      output: this.testbed.operator.output,
+    }
   }
 
   get settleMs(): number {
@@ -187,6 +201,13 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     // A later attempt may be missing from a recording that is full.
     if (this.requests.length >= requestsMax || this.calls.length >= repeatsMax) return undefined
     return failed && all.findLast(({ label }) => label === failed.label) === failed ? failed.label : undefined
+  }
+
+  async #shouldTryRestart(): Promise<boolean> {
+    const { test } = this.#options
+    if (!test || this.signal.aborted) return false
+    const hasTimer = (await this.testbed.queues?.hasTimer()) === true
+    return !this.signal.aborted && test.triesRestart({ isUnretried: this.unretried !== undefined, hasTimer })
   }
 
   /** What the new process does is no part of the recording, and its failure is no symptom. */

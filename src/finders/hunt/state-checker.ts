@@ -31,6 +31,8 @@ interface CheckedRun extends Recording, Pick<RunLog, 'faultOffset' | 'state'> {
 
 /** The operator's pass may go on after its last write. A change that came during it would be a fault of its own. */
 const passEndMs = 100
+/** The check command can take a second of CPU time, so a wait for a timer pauses between its runs for this share of the time so far. */
+const checkBackoff = 0.2
 
 export class StateChecker {
   /** The last state that was compared. */
@@ -110,8 +112,10 @@ export class StateChecker {
     const lastChange = observer.lastChange
     const deadline = began + (this.#options.test?.repairMs(symptoms) ?? 0)
     for (let seen = lastChange; clock.monotonic() < deadline; seen = observer.lastChange) {
-      this.#options.test?.onUnrepaired(symptoms, clock.monotonic() - began)
-      await sleep(clock, settings.settleMs, signal)
+      const waitedMs = clock.monotonic() - began
+      this.#options.test?.onUnrepaired(symptoms, waitedMs)
+      const checkAfterMs = settings.check ? Math.min(checkBackoff * waitedMs, deadline - clock.monotonic()) : 0
+      await sleep(clock, Math.max(settings.settleMs, checkAfterMs), signal)
       if (settings.check) this.outside = await readOutsideState(this.#testbed, settings.check, signal)
       else if (seen === observer.lastChange) continue
       if (this.#showsAny(symptoms)) continue

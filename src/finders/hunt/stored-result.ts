@@ -55,7 +55,7 @@ function isStoredResult(value: unknown): value is StoredResult {
     ['passed', 'failed', 'inconclusive'].includes(verdict) &&
     [command, notes, varying, checked, notChecked].every(isTextList) &&
     [hidden, accepted].every(isRecordList) &&
-    isListOf(points, (point) => isRecord(point) && typeof point['id'] === 'string' && typeof point['outcome'] === 'string') &&
+    isListOf(points, isStoredPoint) &&
     isListOf(findings, isStoredFinding) &&
     (shard === undefined || (isStoredShard(shard) && isRecord(digests)))
   )
@@ -63,15 +63,20 @@ function isStoredResult(value: unknown): value is StoredResult {
 
 const isRecordList = (value: unknown): boolean => isListOf(value, isRecord)
 
+function isStoredPoint(value: unknown): boolean {
+  const { id, outcome, evidence, plan = {}, symptoms = [] } = Object(value)
+  return isTextList([id, outcome]) && isTextList(symptoms) && isRecord(plan) && (evidence === undefined || isStoredEvidence(evidence))
+}
+
 function isStoredFinding(value: unknown): boolean {
-  const { plan, differences, failures, timeline, output, symptoms = [] } = Object(value)
+  const { plan, symptoms = [] } = Object(value)
+  return isRecord(plan) && isTextList(symptoms) && isStoredEvidence(value)
+}
+
+function isStoredEvidence(value: unknown): boolean {
+  const { differences, failures, timeline, output, steps = [] } = Object(value)
   const isDifference = (one: unknown): boolean => isRecord(one) && typeof one['object'] === 'string' && isRecordList(one['fields'])
-  return (
-    isRecord(plan) &&
-    isListOf(differences, isDifference) &&
-    [failures, timeline].every(isRecordList) &&
-    [output, symptoms].every(isTextList)
-  )
+  return isListOf(differences, isDifference) && [failures, timeline].every(isRecordList) && [output, steps].every(isTextList)
 }
 
 function isStoredShard(value: unknown): boolean {

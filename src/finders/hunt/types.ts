@@ -111,7 +111,7 @@ export interface HuntOptions {
   readonly serviceAccount?: string
   /** The faults to inject. Each must have a point, or the hunt is inconclusive. Default: all that apply. */
   readonly faults?: readonly HuntFault[]
-  /** `Kind` or `Kind:field.path` to leave out of comparisons. `*` matches any text. An invariant's name turns its check off. */
+  /** `Kind` or `Kind:field.path` to leave out of comparisons. `*` matches any text. The name of an invariant or a check turns it off. */
   readonly ignore?: readonly string[]
   /** `Kind`, `Kind/NAME`, or either with `:field.path`: drift that the operator need not repair. `*` matches any text. */
   readonly allowDrift?: readonly string[]
@@ -160,7 +160,7 @@ export interface HuntOptions {
   readonly recoveryMs?: number
   /**
    * Further time in which a timer of the operator may repair a wrong state. Default 75,000, within 2 to 30 times `recoveryMs`.
-   * Unless this is set or `recoveryMs` is lowered, a state that a restart repairs gets 330,000.
+   * Unless this is set or `recoveryMs` is lowered, a state that a restart repairs gets 330,000 if the operator's metrics show a timer.
    */
   readonly repairTimeoutMs?: number
   /** Runs the whole workload for every point, instead of only the faulted change. */
@@ -276,6 +276,8 @@ export interface Evidence {
   readonly failures: readonly Failure[]
   /** `troupe why` for the first few objects that are wrong. */
   readonly causes?: readonly Explanation[]
+  /** The workload's changes until the failure, in order. Versions up to 0.5.0 left them out. */
+  readonly steps?: readonly string[]
   /** What the workload, the operator and the faults did, in order. */
   readonly timeline: readonly TimelineEntry[]
   /** The operator's last lines of output. */
@@ -357,8 +359,12 @@ export interface PointResult {
   readonly isShort?: boolean
   /** It is unconfirmed, but would be accepted or below `failOn`. So it does not prevent a pass. */
   readonly isTolerated?: boolean
-  /** For the first ten unconfirmed points: their failed run, if it had ended. */
+  /** In an unconfirmed point: its failed run, as far as that had come. Only the first ten have the operator's output and diagnostics. */
   readonly evidence?: Evidence
+  /** In an unconfirmed point: pass it as the `plan` option to test the point again. Versions up to 0.5.0 left it out. */
+  readonly plan?: object
+  /** Why an unconfirmed point is not a finding. docs/reference/hunt.md says what confirms each. */
+  readonly doubt?: 'cut-short' | 'slow-timer' | 'not-repeated' | 'overloaded' | 'no-control' | 'no-network'
   /** What an unconfirmed point showed. */
   readonly symptoms?: readonly string[]
 }
@@ -405,6 +411,8 @@ export interface HuntResult extends Assessment {
   readonly accepted?: readonly AcceptedResult[]
   /** The outcome of each point, which is one fault at one moment. */
   readonly points: readonly PointResult[]
+  /** What failed in every run without faults. If it is set, the hunt stopped before it tested its points. */
+  readonly failuresWithoutFaults?: readonly Failure[]
   /** Fields and objects that differed between fault-free runs. */
   readonly varying: readonly string[]
   /** Limits of this result. */
@@ -417,6 +425,8 @@ export interface HuntResult extends Assessment {
   readonly shard?: HuntShard
   /** For a workload made from a sample, the changes between its creation and deletion. */
   readonly sampleChanges?: readonly SampleChange[]
+  /** The least time for which a wrong state could have been repaired before it became a finding. Versions up to 0.5.0 left it out. */
+  readonly repairWaitMs?: number
   /** The length of the whole hunt. */
   readonly durationMs: number
   /** The rate at which points were tested. */

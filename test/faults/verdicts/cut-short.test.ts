@@ -37,7 +37,7 @@ const steps = { 'steps.json': [{ apply: widget }] }
 t.test('a hunt that is killed at its first finding has already saved its reports and the plan', { ...needsPython, timeout }, async (t) => {
   const { end, read } = await troupe(t, steps, hunt('--jobs 1 --repair-timeout 1s --junit junit.xml'), /^Found: .* is missing/m)
   t.equal(end, 'SIGKILL')
-  t.match(read('hunt-results/report.html'), /Finding 1: .* is missing.*<\/html>/s)
+  t.match(read('hunt-results/report.html'), /Failed: .* is missing.*<\/html>/s)
   t.match(read('hunt-results/finding-1.yaml'), 'crash-after')
   t.match(read('junit.xml'), '<failure')
 })
@@ -45,7 +45,11 @@ t.test('a hunt that is killed at its first finding has already saved its reports
 t.test('a deadline ends the wait for a repair, which leaves the point unconfirmed', { ...needsPython, timeout }, async (t) => {
   const { end, read } = await troupe(t, steps, hunt('--jobs 3 --repair-timeout 1h --budget 45s --allow-partial'))
   t.equal(end, 7)
-  t.match(read('hunt-results/report.html'), /Unconfirmed: .*: missing/)
+  t.match(
+    read('hunt-results/report.html'),
+    /Unconfirmed failures.* is missing.*- data\..*Killed the operator.*--plan hunt-results.unconfirmed-1.yaml/s,
+  )
+  t.match(read('hunt-results/unconfirmed-1.yaml'), 'crash-after')
 })
 
 t.test('a workload that fails is reported before it is tried again', { ...needsPython, timeout }, async (t) => {

@@ -156,7 +156,7 @@ t.test('the reports', async (t) => {
       t.match(report, part)
   t.notMatch(html + xml, '<b>bug')
   t.match(xml, /tests="4" failures="2" errors="0".*skipped="2"/)
-  const order = ['href="#finding-2"', 'href="#finding-1"', '<section', 'Killed the operator', 'data.color', 'A note']
+  const order = ['drift point', 'data.color', 'Killed the operator', 'restart point', 'A note']
   t.same(
     order.filter((part) => html.includes(part)).sort((a, b) => html.indexOf(a) - html.indexOf(b)),
     order,

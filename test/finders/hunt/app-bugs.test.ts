@@ -9,7 +9,7 @@ const [plain, withPod] = [createApp(), createApp({ replicas: 1 })]
 const planOf = (point) => ({ kind: 'HuntPlan', point })
 
 for (const [bug, steps, report] of [
-  ['cached-count', [withPod], /Duplicates: .* objects of kind Pod instead of 1.*The watch of pods stopped/s],
+  ['cached-count', [withPod], /objects of kind Pod instead of 1.*The watch of pods stopped/s],
   ['logged-error', [plain], /- status.phase: "Ready".*"update widgets.example.com\/status" fails with 429/s],
   ['final-429', [plain], /ConfigMap default\/demo is missing.*fails with 429/s],
   ['error-as-absent', [plain], /Secret default\/demo has a generated value that was replaced.*"get secrets" fails with 500/s],
@@ -35,7 +35,10 @@ for (const [command, steps, bugs] of [
 t.test('an edit that is not repaired is found, unless it is allowed', { ...needsPython }, async (t) => {
   const options = { ...base, command: app('create-only'), workload: [plain], faults: ['drift'], allowDrift: ['Secret', 'Service'] }
   const result = await hunt(options)
-  t.match(textReport(result), /Edit data.color of ConfigMap.*\+ data.color: "red-edited".*Service matches no drift.*1 finding in 2 points/s)
+  t.match(
+    textReport(result),
+    /Edit data.color of ConfigMap.*\+ data.color: "red-edited".*Service matches no drift.*1 finding in 2 fault points/s,
+  )
   const allowed = await hunt({ ...options, allowDrift: ['Secret/de*', 'ConfigMap:data'] })
   t.same(
     [allowed.outcome, allowed.points.map(({ description }) => description)],
@@ -45,7 +48,7 @@ t.test('an edit that is not repaired is found, unless it is allowed', { ...needs
 
 t.test('a restart that generates a new password is found, and no report shows a password', { ...needsPython }, async (t) => {
   const result = await hunt({ ...base, command: app('new-password'), workload: [plain], faults: ['restart'] })
-  t.match(textReport(result), /Secret default\/demo has a generated value that was replaced\s+- data.password: "<secret>"/)
+  t.match(textReport(result), /Secret default\/demo has a generated value that was replaced\n.* - data.password: "<secret>"/s)
   t.ok(result.findings[0].output.includes('the new password is <secret>'))
   t.match(JSON.stringify(result.findings[0].differences), 'db://app:<secret>@demo')
   const { fingerprint: _, digests: __, ...json } = result

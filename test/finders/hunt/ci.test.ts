@@ -36,6 +36,6 @@ t.test('a finding is accepted, and then fixed', { ...needsPython }, async (t) =>
   saved.points.find(({ outcome }) => outcome === 'passed').outcome = 'skipped'
   writeFileSync(join(dir, 'hunt-results/hunt-result.json'), JSON.stringify(saved))
   const partial = await sh(`${command('--jobs 1 --workload steps.yaml --resume --budget 1ms')} half-created`)
-  t.match(partial.stdout, /Checked: 2 of 3 points \(66%\).*passed: 0 findings and 1 accepted/s)
+  t.match(partial.stdout, /Checked: .*2 of 3 points \(66%\).*passed \(0 findings and 1 accepted/s)
   t.match((await sh(command('--jobs 1 --workload steps.yaml'))).stdout, `Stale entry: ${id}`)
 })

@@ -11,7 +11,7 @@ import { Budget } from '../../../src/faults/verdicts/search/budget.js'
 import { openTestbed } from '../../../src/finders/hunt/drivers/testbed.js'
 import { faults } from '../../../src/finders/hunt/faults/catalog.js'
 import { resolveSettings } from '../../../src/finders/hunt/options.js'
-import { textReport } from '../../../src/finders/hunt/report-text.js'
+import { textReport } from '../../../src/finders/hunt/report/formats.js'
 import { Job } from '../../../src/finders/hunt/search/job.js'
 import { HuntJobs } from '../../../src/finders/hunt/search/jobs.js'
 import { Search } from '../../../src/finders/hunt/search/search.js'
@@ -99,7 +99,10 @@ t.test('on one testbed', { skip, timeout }, async (t) => {
     ['passed', 'passed', 'passed'],
     'a candidate without an effect is no point',
   )
-  t.match(textReport(result), /missed-event \(events withheld: \d+\).*\nNot checked: .*\(change 1\): no events withheld/)
+  t.match(
+    textReport(result, { verbose: true }),
+    /missed-event \(events withheld: \d+\).*\nNot checked: .*\(change 1\): no events withheld/s,
+  )
   t.match(result, { outcome: 'inconclusive', notChecked: [/^The fault drift has nothing to act on/] })
 
   async function check(title, plan, seen, expected) {

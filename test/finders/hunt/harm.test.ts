@@ -5,7 +5,7 @@ import { newConnectionError } from '../../../src/finders/hunt/connection-errors.
 import { createFieldReader } from '../../../src/finders/hunt/fields.js'
 import { worstOf } from '../../../src/finders/hunt/harm.js'
 import { Oracle } from '../../../src/finders/hunt/oracle.js'
-import { findingLines } from '../../../src/finders/hunt/report-text.js'
+import { textReport } from '../../../src/finders/hunt/report/formats.js'
 import { findingId, releasedId } from '../../../src/finders/hunt/search/finding-id.js'
 import { Findings, failsHunt } from '../../../src/finders/hunt/search/findings.js'
 import { checkSymptom, symptomsOf, withChecks } from '../../../src/finders/hunt/symptoms.js'
@@ -149,7 +149,8 @@ t.test('the worst finding comes first, and fits on a screen', async (t) => {
     failures: many({ check: 'A', message: many('line').join('\n') }),
     timeline: many({ source: 'fault' }),
   }
-  t.ok(findingLines(large, 0).join('\n').split('\n').length <= 24)
+  const [problem] = textReport({ outcome: 'failed', command: [], findings: [large], points: [], varying: [], notes: [] }).split('\n\n')
+  t.ok(problem.split('\n').length <= 24, problem)
 })
 
 t.test('a setting that varies only at a later stage is compared before it [filter: varying-value]', async (t) => {
@@ -181,6 +182,12 @@ t.test('only the passes that were queued or running are awaited', async (t) => {
   t.equal(await isPending(), true)
   counts = [1, 7, 6]
   t.equal(await isPending(), false)
+})
+
+t.test('only a reconcile that asked for a delay shows a timer', async (t) => {
+  const hasTimer = (result, count) =>
+    new WorkQueues(async () => new Map([[1, `controller_runtime_reconcile_total{controller="a",result="${result}"} ${count}`]])).hasTimer()
+  t.same(await Promise.all([hasTimer('requeue_after', 2), hasTimer('requeue_after', 0), hasTimer('error', 2)]), [true, false, false])
 })
 
 t.test('idle cores make room for one more run at a time', async (t) => {

@@ -59,7 +59,16 @@ t.test("the HTML and JUnit reports escape the operator's text", async (t) => {
   t.notMatch(html, x)
   t.match(html, '&lt;script&gt;')
   const failed = { ...points[0], outcome: 'failed', finding: 1 }
-  const xml = junitReport({ outcome: 'failed', findings, points: [...points, failed], checked: [x], notes: [x], durationMs: 1 })
+  const xml = junitReport({
+    outcome: 'failed',
+    command: [x],
+    varying: [],
+    findings,
+    points: [...points, failed],
+    checked: [x],
+    notes: [x],
+    durationMs: 1,
+  })
   t.notMatch(xml, x)
   t.match(xml, 'tests="3" failures="2" errors="1"')
 })

@@ -41,7 +41,7 @@ t.test('one command learns, the shards reuse that, and their results are merged'
   await run('2', '--shard', '2/2')
 
   const merged = await troupe(['merge', join(dir, '2'), join(dir, '1'), '--out', join(dir, 'all'), '--junit', join(dir, 'all.xml')], env)
-  t.match(merged, { code: 6, stdout: /failed: 1 finding in 3 points/ })
+  t.match(merged, { code: 6, stdout: /failed \(1 finding in 3 fault points/ })
   t.notMatch(merged.stdout, /other shards|no result of/)
   t.match(readFileSync(join(dir, 'all/finding-1.yaml'), 'utf8'), 'crash-after')
   t.match(readFileSync(join(dir, 'all.xml'), 'utf8'), 'tests="4" failures="2" errors="0"')

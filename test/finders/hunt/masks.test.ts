@@ -10,7 +10,7 @@ import { objectsOfCheck } from '../../../src/finders/hunt/check-output.js'
 import { createFieldReader } from '../../../src/finders/hunt/fields.js'
 import { judge } from '../../../src/finders/hunt/judgement.js'
 import { Oracle } from '../../../src/finders/hunt/oracle.js'
-import { diffLines, findingLines } from '../../../src/finders/hunt/report-text.js'
+import { diffLines, firstDiffLines } from '../../../src/finders/hunt/report/differences.js'
 import { findingId, symptomOfKey } from '../../../src/finders/hunt/search/finding-id.js'
 import { Findings } from '../../../src/finders/hunt/search/findings.js'
 
@@ -274,8 +274,7 @@ t.test('the report shows a stale setting at the end of a long file', async (t) =
 
 t.test('the report names the wrong fields that it has no room for', async (t) => {
   const [a, b] = [1, 2].map((n) => stateOf({ a: n, b: n, c: n }))
-  const finding = { differences: compare(() => [a], b), failures: [], timeline: [], plan: {} }
-  t.match(findingLines(finding, 0).join('\n'), /- data.b: 1\s+\(3 more\) Also wrong: data.c$/m)
+  t.match(firstDiffLines(compare(() => [a], b)[0]).join('\n'), /- data.b: 1\s+\(3 more\) Also wrong: data.c$/m)
 })
 
 t.test('each mask is counted, and a compared value is not [filter: condition-text]', async (t) => {

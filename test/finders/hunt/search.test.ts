@@ -95,7 +95,10 @@ t.test('a random run is shrunk to the faults and changes that it needs', { ...ne
   t.match([points, findings], [[{ fault: 'random' }], [{ fault: 'restart', isShrunk: true }]])
   const { plan } = findings[0]
   t.same([plan.morePoints, plan.omitChanges], [undefined, [2, 3].filter((change) => change !== plan.point.change)])
-  t.match(textReport(await hunt({ ...options, plan })), /generated value that was replaced.*Not needed to reproduce it: change \d/s)
+  t.match(
+    textReport(await hunt({ ...options, plan })),
+    /generated value that was replaced.*Steps: +Change 1: [^\n]*\n( +Change \d: [^\n]*\n)? +Fault: Restart[^\n]*\n +Values/s,
+  )
 })
 
 t.test('a bug that needs two faults is found only with both', { ...needsPython }, async (t) => {

@@ -1,6 +1,6 @@
 /** Hunts on bucket.mjs, an operator that calls an outside service. Each planted bug changes one line of that correct operator. */
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import t from 'tap'
 import { hunt, textReport } from '../../../src/library/hunt.js'
 import { base, operators } from './fixtures.js'
@@ -126,6 +126,19 @@ t.test('a hunt that cannot test the service rejects with the reason', slow, asyn
   await t.rejects(hunt({ ...outside, service: undefined, plan }), { code: 'InvalidPlan', message: /needs --service/ })
   await t.rejects(hunt({ ...outside, plan: at('conflict', 'POST /buckets') }), { code: 'InvalidPlan' })
   await t.rejects(hunt({ ...outside, plan, check: ['head', '-c', '2000000', '/dev/zero'] }), { code: 'CheckFailed', message: /1 MiB/ })
+})
+
+t.test('a hunt stops if the service refuses a write without faults, and saves no runs to reuse', slow, async (t) => {
+  const command = changed(t, ['/tags`, { tags })', '/tags`, {}).catch(() => {})'])
+  const options = { ...outside, command, faults: ['restart'], learning: join(dirname(command[1]), 'learning') }
+  const result = await hunt(options)
+  t.match(result, { outcome: 'inconclusive', points: [{ outcome: 'skipped' }], failuresWithoutFaults: [{ check: 'NoRefusedWrites' }] })
+  t.match(
+    textReport(result),
+    /^Inconclusive: .*"PUT .buckets.bkt-\w+.tags" was always refused with 400 .*tags is missing.*--ignore NoRefusedWrites/,
+  )
+  t.notMatch(textReport(result), '--resume')
+  t.notOk(existsSync(options.learning))
 })
 
 t.test('a leak at the end of a long line is found, beside a warning on stderr', slow, async (t) => {

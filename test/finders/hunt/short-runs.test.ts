@@ -16,20 +16,20 @@ function test(title, behaviour, values, options, check) {
     const progress = []
     const command = [interpreter, '-S', join(operators, 'follower.py'), behaviour, log]
     const result = await hunt({ ...base, command, workload: [...values].map(set), onProgress: (one) => progress.push(one), ...options })
-    check(t, { ...result, progress, report: textReport(result), lives: readFileSync(log, 'utf8').trim().split('\n') })
+    check(t, { ...result, progress, report: textReport(result, { verbose: true }), lives: readFileSync(log, 'utf8').trim().split('\n') })
   })
 }
 
 test('a short run covers one change, and the result says so', 'correct', 'abcd', {}, (t, { lives, report, progress }) => {
   t.same([...new Set(lives)].sort(), ['a', 'ab', 'abcd', 'bc', 'cd'])
-  t.match(report, /Not checked: .*later changes.*short runs \(7; see --whole-runs\).*\npassed/s)
+  t.match(report, /Not checked: .*later changes.*7 short runs .*\(see --whole-runs\).*\nOutcome: passed/s)
   t.same([progress[0].remainingMs, progress.at(-1).remainingMs > 0], [undefined, true], 'the time left is known after a point')
 })
 
 for (const options of [{ wholeRuns: true }, { reset: ['true'] }])
   test(`with ${Object.keys(options)}, damage that shows at a later change is found`, 'hangs-after-b', 'abc', options, (t, { report }) => {
-    t.match(report, /Finding 1: .*change 2.*\nfailed/s)
-    t.notMatch(report, 'short runs')
+    t.match(report, /Fault: .*change 2.*\nOutcome: failed/s)
+    t.notMatch(report, 'short run')
   })
 
 test('a restart gets a whole run', 'correct', 'abc', { faults: ['restart'] }, (t, { points }) =>
@@ -41,7 +41,7 @@ test('a restart gets a whole run', 'correct', 'abc', { faults: ['restart'] }, (t
 
 for (const behaviour of ['remembers', 'retries-if-it-saw-a'])
   test(`what only a checkpoint causes is no finding: ${behaviour}`, behaviour, 'abc', {}, (t, { report }) =>
-    t.match(report, /acted differently when it was started just before change 3.*\npassed/s),
+    t.match(report, /acted differently when it was started just before change 3.*\nOutcome: passed/s),
   )
 
 test('symptoms are confirmed once, by a whole run', 'gives-up', 'abcd', { jobs: 2 }, (t, { findings, points, progress }) => {
@@ -53,17 +53,17 @@ test('symptoms are confirmed once, by a whole run', 'gives-up', 'abcd', { jobs: 
 for (const waits of [[], [{ wait: 'configmap/copy', for: 'exists' }]]) {
   const options = { workload: [set('a'), ...waits], repairTimeoutMs: undefined }
   test(`a repair on a timer passes, with ${waits.length} wait steps`, 'retries-late', '', options, (t, { report }) =>
-    t.match(report, /repairs some faults on a timer.*\npassed/s),
+    t.match(report, /repairs some faults on a timer.*\nOutcome: passed/s),
   )
 }
 
 test('a repair that never comes is a finding', 'gives-up', 'a', {}, (t, { report }) => {
-  t.match(report, /copy is missing.*no new attempt within 600 ms.*raise --repair-timeout.*\nfailed/s)
+  t.match(report, /copy is missing.*no new attempt within 600 ms.*raise --repair-timeout.*\nOutcome: failed/s)
   t.notMatch(report, 'repairs some faults')
 })
 
 test('a repair that needs the application is inconclusive with simulated pods', 'needs-application', 'a', {}, (t, { report }) =>
-  t.match(report, /not-reached: .*may need real pods.*\ninconclusive/s),
+  t.match(report, /Not reached: .*may need real pods.*\nOutcome: inconclusive/s),
 )
 
 for (const [title, point] of [
@@ -74,9 +74,9 @@ for (const [title, point] of [
   ['work that is deferred until a change that needs the application', { fault: 'missed-event', change: 2, through: 3 }],
 ])
   test(`inconclusive: ${title}`, 'needs-application', 'abc', { faults: undefined, plan: { kind: 'HuntPlan', point } }, (t, { report }) =>
-    t.match(report, /not-reached: .*may need real pods.*\ninconclusive/s),
+    t.match(report, /Not reached: .*may need real pods.*\nOutcome: inconclusive/s),
   )
 
 test('a connection that also fails without faults excuses no missing object', 'always-misses-application', 'a', {}, (t, { report }) =>
-  t.match(report, /copy is missing.*\nfailed/s),
+  t.match(report, /copy is missing.*\nOutcome: failed/s),
 )

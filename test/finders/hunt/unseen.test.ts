@@ -26,11 +26,14 @@ t.test('a pass that never ends prevents a pass of the hunt', { skip: process.pla
   const [afterFault, always] = await Promise.all([huntFor('hangs-on-retry', options), huntFor('hangs', options)])
   t.match(afterFault, { outcome: 'inconclusive', points: [{ outcome: 'not-reached', symptoms: [/pass that did not end within 5 ?s/] }] })
   t.notMatch(textReport(afterFault), /In a run without faults/)
-  t.match(textReport(always), /In a run without faults, .*pass that did not end.*\ninconclusive/s)
+  t.match(textReport(always), /In a run without faults, .*pass that did not end.*\nOutcome: inconclusive/s)
 })
 
 t.test('the traces of an unseen change are a note', async (t) => {
-  t.match(textReport(await huntFor('writes-defaults', missed)), /without effect .*unseen change.*data.mode; Secret default.kept.*\npassed/s)
+  t.match(
+    textReport(await huntFor('writes-defaults', missed)),
+    /without effect .*unseen change.*data.mode; Secret default.kept.*\nOutcome: passed/s,
+  )
 })
 
 t.test('the same symptom is a finding if only the fault causes it [filter: harmless-difference]', async (t) => {
@@ -42,12 +45,15 @@ t.test('pods that are never updated are a finding, unless the operator lacks its
     huntFor('never-rolls-and-dials', { faults: ['missed-event'] }),
     huntFor('never-rolls', missed),
   ])
-  t.match(textReport(cutOff), /Not checked: .*through change 2: pods got an update that stalls without faults(.*\n)+passed: 0 findings/)
+  t.match(
+    textReport(cutOff, { verbose: true }),
+    /Not checked: .*through change 2: pods got an update that stalls without faults.*\nOutcome: passed/s,
+  )
   t.match(wrong.findings, [{ symptoms: ['Pod default/db-0: spec.containers.0.image'] }])
 })
 
 t.test('an annotation without effect fails the hunt only on request', async (t) => {
-  t.match(textReport(await huntFor('annotates', crash)), /without effect .*annotations.seen.*\npassed: 0 findings/s)
+  t.match(textReport(await huntFor('annotates', crash)), /without effect .*annotations.seen.*\nOutcome: passed \(0 findings/s)
   t.match(await huntFor('annotates', { ...crash, failOn: 'no-effect' }), { outcome: 'failed', findings: [{ harm: 'no-effect' }] })
 })
 
@@ -55,7 +61,7 @@ t.test('crashes in one pass give one finding, which can be below the threshold',
   const result = await huntFor('trusts-first', { workload: [on], faults: ['crash-after'], failOn: 'leak' })
   t.match(
     textReport(result),
-    /^Milder finding 1: .*\n {2}Secret default.b is missing\n(.*\n)*passed: 0 findings and 1 below --fail-on in 4 points \(2 failed/,
+    /^Below --fail-on: .*: Secret default.b is missing\n(.*\n)*Outcome: passed \(0 findings and 1 below --fail-on in 4 fault points: 2 passed, 2 failed/,
   )
 })
 
@@ -90,7 +96,7 @@ const members = [on, { apply: member('a') }, { apply: member('b') }, { wait: 'po
 t.test('anti-affinity gets more nodes', async (t) => {
   t.match(
     textReport(await huntFor('correct', { ...crash, workload: members })),
-    /uses 5 nodes, because anti-affinity kept Pod default.b.*\npassed/s,
+    /uses 5 nodes, because anti-affinity kept Pod default.b.*\nOutcome: passed/s,
   )
 })
 

@@ -27,26 +27,31 @@ function test(title, behaviour, check, options = {}, needs = {}) {
 }
 
 test('a failure that does not repeat is inconclusive', 'fails-once', (t, report) =>
-  t.match(report, /^unconfirmed: .*ConfigMap default\/mirror: missing.*\ninconclusive/s),
+  t.match(
+    report,
+    /^Unconfirmed: ConfigMap default\/mirror is missing.*Timeline: .*To confirm: +A second run did not fail.*Replay: .*\nOutcome: inconclusive/s,
+  ),
 )
 
-test('a fault that never acts is inconclusive', 'unreached', (t, report) => t.match(report, /^not-reached: .*\ninconclusive/s))
+test('a fault that never acts is inconclusive', 'unreached', (t, report) => t.match(report, /^Not reached: .*\nOutcome: inconclusive/s))
 
 test('a crash loop is found although the state is right [filter: exit-under-fault]', 'crash-loop', (t, report) =>
-  t.match(report, /is in a crash loop.*\nfailed/s),
+  t.match(report, /is in a crash loop.*\nOutcome: failed/s),
 )
 
 test(
   'a crash loop that is slower than the settle time is found',
   'slow-crash-loop',
-  (t, report) => t.match(report, /is in a crash loop.*\nfailed/s),
+  (t, report) => t.match(report, /is in a crash loop.*\nOutcome: failed/s),
   { recoveryMs: 1_500 },
 )
 
-test('a heartbeat within the recovery time is no finding', 'heartbeat', (t, report) => t.match(report, /\npassed/), { recoveryMs: 4_000 })
+test('a heartbeat within the recovery time is no finding', 'heartbeat', (t, report) => t.match(report, /\nOutcome: passed/), {
+  recoveryMs: 4_000,
+})
 
 test('an order of env that the fault changes is a finding', 'wrong-order', (t, report) =>
-  t.match(report, /- template.spec.containers.0.env.<order>: "A, B"\n\s+\+ .*"B, A".*\nfailed/s),
+  t.match(report, /- template.spec.containers.0.env.<order>: "A, B"\n\s+\+ .*"B, A".*\nOutcome: failed/s),
 )
 
 test('an order that is random is no finding', 'random-order', (t, report, { outcome, varying }) =>
@@ -64,8 +69,12 @@ test(
   { ignore: ['Pod:metadata.annotations'] },
 )
 
-test('every kind of workload passes when it is right', 'workloads', (t, report) =>
-  t.match(report, /changed ConfigMap, CronJob, DaemonSet, Deployment, Job, Pod, ReplicaSet, StatefulSet\).*\npassed/s),
+test('every kind of workload passes when it is right', 'workloads', (t, report, { outcome, checked }) =>
+  t.match(
+    [outcome, checked[0]],
+    ['passed', 'changed ConfigMap, CronJob, DaemonSet, Deployment, Job, Pod, ReplicaSet, StatefulSet)'],
+    report,
+  ),
 )
 
 test('every kind of workload is compared', 'wrong-workloads', (t, report, { findings }) => {
@@ -76,7 +85,7 @@ test('every kind of workload is compared', 'wrong-workloads', (t, report, { find
 test(
   'a timeout is no finding while the operator is short of CPU time',
   'starved',
-  (t, report) => t.match(report, /The machine was overloaded.*\ninconclusive/s),
+  (t, report) => t.match(report, /The machine was overloaded.*\nOutcome: inconclusive/s),
   { workload: [{ apply: source }, { wait: 'configmap/mirror', for: 'exists', timeout: '5s' }] },
   needsLinux,
 )

@@ -10,21 +10,22 @@
  * experiment.ts defines the versions A and B, and stages such as `ab`.
  */
 import type { Unstructured } from '../../../cluster/threads/handle/kinds.js'
-import { checkSymptom, keyOf, symptomsOf } from '../symptoms.js'
+import { keyOf, symptomsOf } from '../symptoms.js'
 import { whyUnobservable } from './changes.js'
 import { widerContexts } from './contexts.js'
 import { describeEdit, type Edit, edited, overlap } from './edits.js'
 import type { Experiment, Round, Stages } from './experiment.js'
 import { effectiveValue, isCount, isNamed } from './field.js'
-import { type ExploreOutcome, failed, fieldProblem, notReached } from './outcome.js'
+import { type ExploreOutcome, failed, fieldProblem, notReached, type Problem } from './outcome.js'
 import { safeChanges } from './sample-changes.js'
 import type { Snapshot } from './trial.js'
 
 const passed: ExploreOutcome = { outcome: 'passed' }
 
-export async function checkEffect(experiment: Experiment): Promise<ExploreOutcome> {
+/** `latest` is the experiment's latest round. */
+export async function checkEffect(experiment: Experiment, latest: Round): Promise<ExploreOutcome> {
   const { point, field, name, bench } = experiment
-  if (!point.otherValues) return checkZero(experiment)
+  if (!point.otherValues) return checkZero(experiment, latest)
   if (experiment.rounds.some((round) => showsEffect(experiment, round))) return passed
   if (!bench.baseline.makesObjects) return notReached('the effect of some fields', 'the operator creates no objects')
   const edits = [point.value, ...point.otherValues].map((value) => ({ path: point.path, value }))
@@ -36,12 +37,13 @@ export async function checkEffect(experiment: Experiment): Promise<ExploreOutcom
   if (await actsDuringLife(experiment, edits.slice(0, 2))) return passed
   const reason = whyUnobservable(field)
   if (reason) return notReached(`the effect of ${name}`, reason)
-  bench.onSuspect([checkSymptom('NoEffect', name)])
+  const message = `No value of ${name} changed any object. If that is intended, add --ignore ${bench.subject.object.kind}:${name}`
+  const problemIn = ({ forward }: Round): Problem => fieldProblem(name, { check: 'NoEffect', message }, forward)
+  experiment.suspect(problemIn(latest))
   const last = await experiment.round({ stages: ['ab'], isFinal: true, isEnough: (at) => hasUpdateActed(experiment, at) })
   if (showsEffect(experiment, last)) return passed
   if (!last.at.b) return notReached(`the effect of ${name}`, 'a run did not finish')
-  const message = `No value of ${name} changed any object. If that is intended, add --ignore ${bench.subject.object.kind}:${name}`
-  return failed(fieldProblem(name, { check: 'NoEffect', message }, last.forward))
+  return failed(problemIn(last))
 }
 
 function showsEffect(experiment: Experiment, { at, backward }: Round): boolean {
@@ -102,7 +104,7 @@ async function validPart({ bench, b }: Experiment, edits: readonly Edit[]): Prom
 }
 
 /** Checks that a count of 0 is obeyed where the schema expressly allows it. In Go, it is easy to mistake 0 for "not set". */
-async function checkZero(experiment: Experiment): Promise<ExploreOutcome> {
+async function checkZero(experiment: Experiment, latest: Round): Promise<ExploreOutcome> {
   const { point, field, name, bench } = experiment
   const { minimum, description = '' } = field.schema
   const allowsZeroPods = minimum === 0 && isCount(field) && !isNamed(field, /^(min|max)/)
@@ -117,8 +119,9 @@ async function checkZero(experiment: Experiment): Promise<ExploreOutcome> {
     return setsReplicas && !hasRemovedWorkload && !scales(b).includes(0)
   }
   if (!experiment.rounds.every(({ at }) => isIgnored(at))) return passed
-  bench.onSuspect([checkSymptom('ZeroIgnored', name)])
-  const last = await experiment.round({ stages: ['b'], isFinal: true, isEnough: (at) => !isIgnored(at) })
   const message = `The schema allows 0 for ${name}, but with it no Deployment or StatefulSet has 0 replicas`
-  return isIgnored(last.at) ? failed(fieldProblem(name, { check: 'ZeroIgnored', message }, last.backward ?? last.forward)) : passed
+  const problemIn = ({ forward, backward = forward }: Round): Problem => fieldProblem(name, { check: 'ZeroIgnored', message }, backward)
+  experiment.suspect(problemIn(latest))
+  const last = await experiment.round({ stages: ['b'], isFinal: true, isEnough: (at) => !isIgnored(at) })
+  return isIgnored(last.at) ? failed(problemIn(last)) : passed
 }

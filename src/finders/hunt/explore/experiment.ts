@@ -7,9 +7,11 @@ import type { Unstructured } from '../../../cluster/threads/handle/kinds.js'
 import { type RepairTimer, repairTimeoutOf } from '../search/repair-timer.js'
 import type { Symptom } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
+import type { Evidence } from '../types.js'
 import type { Baseline } from './baseline.js'
 import { describeEdit, dotted, edited } from './edits.js'
 import { childOf, type Field } from './field.js'
+import { evidenceOf, type Problem } from './outcome.js'
 import type { ExplorePoint } from './point.js'
 import type { Subject } from './subject.js'
 import { runTrial, type Snapshot, type Trial, type Version } from './trial.js'
@@ -38,7 +40,7 @@ interface Bench {
   /** Whether a finding has these symptoms. */
   isKnown(symptoms: readonly Symptom[]): boolean
   /** Called before a problem is confirmed. */
-  onSuspect(symptoms: readonly Symptom[]): void
+  onSuspect(symptoms: readonly Symptom[], evidence: Evidence): void
 }
 
 /** More time at some stages of a round. */
@@ -111,6 +113,11 @@ export class Experiment {
     if (stale.length > 0)
       this.notes.add("Where the operator logged failed connections, its resource's status was not compared: simulated pods do not answer.")
     return trial
+  }
+
+  /** Reports a problem that is still to be confirmed. */
+  suspect(problem: Problem): void {
+    this.bench.onSuspect(problem.symptoms, evidenceOf(problem))
   }
 
   /** All creations of A or B so far. What differs between them is random. */

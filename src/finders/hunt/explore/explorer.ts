@@ -3,6 +3,7 @@
 import type { RepairTimer } from '../search/repair-timer.js'
 import type { Symptom } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
+import type { Evidence } from '../types.js'
 import { configChangedInPlace } from './application.js'
 import type { SharedBaseline } from './baseline.js'
 import { checkEffect } from './effect.js'
@@ -43,7 +44,7 @@ export class Explorer {
   async test(
     point: ExplorePoint,
     isKnown: (symptoms: readonly Symptom[]) => boolean = () => false,
-    onSuspect: (symptoms: readonly Symptom[]) => void = () => {},
+    onSuspect: (symptoms: readonly Symptom[], evidence: Evidence) => void = () => {},
   ): Promise<ExploreOutcome> {
     const subject = await this.#findSubject()
     const { settleMs, timer, ofSample } = this.#shared
@@ -68,7 +69,8 @@ async function decide(experiment: Experiment): Promise<ExploreOutcome> {
   const first = await experiment.round()
   const outcome = await checkUpdates(experiment, first)
   if (outcome) return outcome
-  const { forward, backward, at } = experiment.rounds.at(-1) ?? first
+  const latest = experiment.rounds.at(-1) ?? first
+  const { forward, backward, at } = latest
   const [stopped] = [forward, backward].flatMap((trial) => trial?.error ?? [])
   if (stopped) return notReached(name, stopped)
   const isWorking = ({ a }: Stages): boolean => a !== undefined && bench.baseline.isWorking(a)
@@ -76,12 +78,12 @@ async function decide(experiment: Experiment): Promise<ExploreOutcome> {
     // The operator may only have been slower than with the unchanged sample.
     const again = await experiment.round({ stages: ['a'], isEnough: isWorking })
     if (!isWorking(again.at)) return notReached(name, 'the fields around it do not work with generated values; set them in the sample')
-    return (await checkUpdates(experiment, again)) ?? checkEffect(experiment)
+    return (await checkUpdates(experiment, again)) ?? checkEffect(experiment, again)
   }
   if (experiment.point.otherValues && at.b && !bench.baseline.isWorking(at.b))
     experiment.notes.add(`The generated value of ${name} does not work, so only the recovery from it was checked.`)
   for (const config of at.a && at.ab ? configChangedInPlace(at.a, at.ab) : [])
     experiment.notes.add(`An update changed ${config}, and its pods were not restarted. Check that the application reloads it.`)
   if (!at.ab && !at.b) experiment.notes.add(`A change of ${name} was rejected: ${forward.rejection?.slice(0, 200)}`)
-  return checkEffect(experiment)
+  return checkEffect(experiment, latest)
 }

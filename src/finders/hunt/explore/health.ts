@@ -47,7 +47,7 @@ function statusComplaints(value: unknown, key: string): string[] {
 }
 
 /** Lists the signs of readiness in the resource's status, such as ['status', 'Ready', 'Running']. Having a status is the first. */
-export function readiness(subject: Unstructured, snapshot: Snapshot): string[] {
+export function readiness(subject: Unstructured, snapshot: Pick<Snapshot, 'objects'>): string[] {
   const status = statusOf(subject, snapshot)
   if (!isRecord(status)) return []
   const { conditions, phase, state, ready } = status

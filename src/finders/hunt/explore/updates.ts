@@ -13,7 +13,7 @@ import { isCreateOnly } from './changes.js'
 import { dotted, valueAt } from './edits.js'
 import type { Experiment, Round, Stage, Stages } from './experiment.js'
 import { ancestorsOf, isPause, isReference } from './field.js'
-import { type ExploreOutcome, failed, fieldProblem, notReached, type Problem } from './outcome.js'
+import { type ExploreOutcome, failed, fieldProblem, notReached, type Problem, unconfirmed } from './outcome.js'
 import type { Snapshot } from './trial.js'
 
 type Update = Exclude<Stage, 'a' | 'b'>
@@ -23,9 +23,9 @@ type Mismatch = Omit<Problem, 'trial'>
 export async function checkUpdates(experiment: Experiment, first: Round): Promise<ExploreOutcome | undefined> {
   const crash = crashIn(experiment, first)
   if (crash) {
-    experiment.bench.onSuspect(crash.symptoms)
+    experiment.suspect(crash)
     const again = crashIn(experiment, await experiment.round())
-    return again ? failed(again) : { outcome: 'unconfirmed', symptoms: crash.symptoms }
+    return again ? failed(again) : unconfirmed(crash)
   }
   const { comparer } = experiment.bench.baseline
   if ([first.at.a, first.at.b].some((created) => created && comparer.changesVaryingValue(created))) await experiment.round()
@@ -46,16 +46,16 @@ async function checkUpdate(experiment: Experiment, first: Round, stage: Update):
   for (const isFinal of [false, true]) {
     if (!problem) return undefined
     if (experiment.bench.isKnown(problem.symptoms)) return failed(problem)
-    experiment.bench.onSuspect(problem.symptoms)
+    experiment.suspect(problem)
     // The creation gets as much time as the update, to rule out what time alone changes.
     const round = await experiment.round({ stages: [stage, modelOf(stage)], isFinal, isEnough })
     const crash = crashIn(experiment, round)
-    if (crash) return { outcome: 'unconfirmed', symptoms: crash.symptoms }
+    if (crash) return unconfirmed(crash)
     problem = problemAt(experiment, round, stage)
   }
   if (!problem) return undefined
   const earlier = problemAt(experiment, first, stage)?.symptoms ?? []
-  if (!problem.symptoms.some((symptom) => isAmong(symptom, earlier))) return { outcome: 'unconfirmed', symptoms: problem.symptoms }
+  if (!problem.symptoms.some((symptom) => isAmong(symptom, earlier))) return unconfirmed(problem)
   return needsApplication(experiment, stage) ?? failed(problem)
 }
 

@@ -24,6 +24,9 @@ const countedCalls = (place: Pick<RequestPosition, 'change' | 'request'>, { call
 export const callAt = (place: RequestPosition, run: Pick<Recording, 'calls'>): Call | undefined =>
   countedCalls(place, run)[place.occurrence - 1]
 
+/** A call's label, with `*` for each word that contains a digit, because such a word may be a generated id. */
+export const shapeOfCall = ({ label }: Call): string => label.replace(/[\w-]*\d[\w-]*/g, '*')
+
 const creatingWords = ['POST', 'Create', 'Run', 'Allocate', 'mutation create']
 
 /** Whether the call's name suggests that it creates a resource, which can then leak or be created twice. */

@@ -2,6 +2,7 @@
 import { sleep } from '../../../base/clock.js'
 import { formatDuration } from '../../../faults/verdicts/duration.js'
 import type { Replica } from '../operator.js'
+import { namedFaults } from '../options.js'
 import type { RunningProcess } from '../ports.js'
 import { untilIdle } from '../testbed.js'
 import type { ChangePoint } from '../types.js'
@@ -18,14 +19,14 @@ function leaderFault(
   return {
     fields: { change: isAtLeast(1) },
     effect: 'leaders replaced',
-    points({ runs: [run], testbed: { operator }, note }) {
+    points({ runs: [run], testbed: { operator, settings }, note }) {
       if (operator.locks.hasHadLeader)
         return run.changes.map((_, i) => ({
           description: `${title} before ${describeChange(run, i + 1)}`,
           point: { fault, change: i + 1 },
         }))
-      const reason = operator.replicas.length > 1 ? 'the replicas elected no single leader' : 'they need --replicas 2'
-      note(`No hand-over or deposed-leader points: ${reason}.`)
+      if (operator.replicas.length > 1) note('No hand-over or deposed-leader points: the replicas elected no single leader.')
+      else if (namedFaults(settings).includes(fault)) note('No hand-over or deposed-leader points: they need --replicas 2.')
       return []
     },
     inject: ({ change }, run) => inject(change, run),

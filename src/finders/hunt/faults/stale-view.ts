@@ -33,9 +33,6 @@ export const staleView: Fault<StalePoint> = {
 /** Before its first Reconcile, controller-runtime polls its full caches several times at 100 ms, and looks idle meanwhile. */
 const idleMsMin = 500
 
-const consistentNote =
-  'The operator fills its caches with consistent reads, which one API server never serves stale. Its stale-view points stand for a standby replica that becomes the leader while its caches lag.'
-
 /** The reads that fill the operator's caches: those that allow an old state or, if it makes none, its watches. */
 function cacheReads({ requests }: Recording): { readonly reads: readonly ClientRequest[]; readonly isConsistent: boolean } {
   const all = requests.map(({ request }) => request)
@@ -44,9 +41,8 @@ function cacheReads({ requests }: Recording): { readonly reads: readonly ClientR
 }
 
 function points({ runs: [run], testbed, note }: Learned): Candidate<StalePoint>[] {
-  const { reads, isConsistent } = cacheReads(run)
+  const { reads } = cacheReads(run)
   if (reads.length === 0) note('No stale-view points: the operator made no watch, and no get or list with resourceVersion=0.')
-  else if (isConsistent) note(consistentNote)
   const caches = new Set(reads.map(({ qualified }) => qualified)).size
   // With a single cache, both kinds of stale view are the same.
   const kinds = (['all', 'changed'] as const).slice(0, caches)
@@ -107,7 +103,10 @@ function inject(point: StalePoint, run: RunControl): Injector {
     const { reads, isConsistent } = cacheReads(run)
     const heal = await run.inject({ type: 'view-frozen', revision }, { verb: ['read'], resource })
     const which = point.resources === 'all' ? '' : ` of ${resource.join(', ')}`
-    run.acted(`Killed the operator. Its cached reads${which} now show the state right ${point.view ?? 'after'} change ${point.change}`)
+    const state = `the state right ${point.view ?? 'after'} change ${point.change}`
+    // One API server never serves a consistent read stale.
+    const likeness = isConsistent ? ', as in a standby replica that becomes the leader while its caches lag' : ''
+    run.acted(`Killed the operator. Its cached reads${which} now show ${state}${likeness}`)
     if (isConsistent) unfilled = new Set(reads.map(({ collection }) => collection))
     isStale = true
     run.detour('rollback')

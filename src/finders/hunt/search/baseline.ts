@@ -163,6 +163,7 @@ export class Baseline {
       differences,
       failures,
       ...(causes.length > 0 && { causes }),
+      steps: run.changes.map(({ description }) => description),
       timeline: run.timeline,
       output: run.output,
       diagnostics: run.diagnostics,

@@ -86,18 +86,16 @@ export class EarlyPoints {
       if (this.#next()) await this.#jobs.lend((job) => this.#work(job, () => this.#next(), learned))
   }
 
-  /** Starts on the points of saved runs that are `isOpen`, until `learned` aborts. `onBegin` gets each, with its place among them. */
+  /** Starts on the points of saved runs that `choose` returns, until `learned` aborts. `onBegin` gets each, with its place among them. */
   runSaved(
     saved: Learning,
-    isOpen: (plan: AnyPlan) => boolean,
+    choose: (plans: readonly AnyPlan[]) => AnyPlan[],
     onBegin: (plan: AnyPlan, position: number, total: number) => void,
     learned: AbortSignal,
   ): void {
     const { first } = this.#jobs
     const baseline = restore(saved, new Baseline(first.runner.testbed, first.runner.baseline))
-    const plans = this.#shortened(first, { changes: undefined, baseline })
-      .faultPlans(() => {})
-      .plans.filter(isOpen)
+    const plans = choose(this.#shortened(first, { changes: undefined, baseline }).faultPlans(() => {}).plans)
     const prefix = { changes: undefined, runs: saved.runs, baseline, plans }
     const next = (): Next | undefined => {
       const found = this.#nextOf(prefix)

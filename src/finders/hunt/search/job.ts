@@ -102,10 +102,11 @@ export class Job {
   /** An obstacle costs only this point. */
   async #test(plan: AnyPlan, context: TestContext): Promise<Tested> {
     const { secrets } = this.runner.testbed.observer
+    const onSuspect: TestContext['onSuspect'] = (symptoms, evidence) => context.onSuspect(symptoms, maskEvidence(secrets, evidence))
     try {
       const tested = await (isExplorePlan(plan)
-        ? this.#explore.test(plan.point, context.isKnown, context.onSuspect)
-        : new Tester(this.runner, plan, context).test())
+        ? this.#explore.test(plan.point, context.isKnown, onSuspect)
+        : new Tester(this.runner, plan, { ...context, onSuspect }).test())
       return {
         ...tested,
         notes: (tested.notes ?? []).map((note) => secrets.mask(note)),

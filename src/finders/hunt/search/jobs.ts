@@ -41,6 +41,8 @@ const pollMs = 250
 
 export class HuntJobs {
   readonly notes = new Set<string>()
+  /** The jobs that are repeating a failure. While there are any, new points get only the cores that are left. */
+  readonly confirming = new Set<Job>()
   readonly #options: JobsOptions
   /** The testbed of job 1, from the moment that it begins to open. */
   #firstTestbed: Promise<Testbed> | undefined
@@ -82,11 +84,12 @@ export class HuntJobs {
     const load = new Load(machine, testbed.clock)
     // Jobs beyond the usual number work only while cores are idle.
     const jobsUsual = settings.jobs ?? (settings.plan ? 1 : jobsFor(machine, settings))
+    const jobsNow = (): number => (this.confirming.size > 0 ? Math.min(jobsUsual, machine.cores) : jobsUsual)
     const pool = new JobPool(createJob(testbed, new Baseline(testbed)), {
       clock: testbed.clock,
       jobsMax: settings.jobs ?? (jobsUsual > 1 ? jobsWhileIdle(machine, settings) : 1),
       keepsJobs: true,
-      hasRoom: (busyJobs) => busyJobs < jobsUsual || load.takeRoom(),
+      hasRoom: (busyJobs) => busyJobs < jobsNow() || load.takeRoom(),
       open: (number) => this.#openSideJob(number),
       close: (job) => closeTestbed(job.runner.testbed),
     })
@@ -166,7 +169,7 @@ export class HuntJobs {
     this.#isVerifying = true
     onRoom()
     try {
-      const mismatch = await findMismatch(saved, testbed.read, record)
+      const mismatch = await findMismatch(saved, testbed, record)
       const need = this.#isIsolating && needForNetwork(testbed)
       if (mismatch || need) return mismatch ?? { reason: `now ${need}` }
     } catch (error) {

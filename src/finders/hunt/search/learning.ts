@@ -5,12 +5,14 @@
 import { Hidden } from '../../../faults/verdicts/hidden.js'
 import { describeObject } from '../../../faults/verdicts/invariants/cluster-state.js'
 import type { SecretEntry } from '../../../faults/verdicts/secrets.js'
+import { shapeOfCall } from '../faults/call-places.js'
 import type { FieldReader } from '../fields.js'
 import { Oracle } from '../oracle.js'
 import type { Call, Recording } from '../recording.js'
 import { keyOf, symptomsOf } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import type { Baseline, Reference } from './baseline.js'
+import { failuresInEveryRun } from './failing-baseline.js'
 
 export interface Learning {
   readonly runs: readonly Reference[]
@@ -66,18 +68,51 @@ export function teach({ operator }: Testbed, { startupWatches, standbyWrites }: 
   for (const label of standbyWrites) operator.standbyWrites.add(label)
 }
 
+type Verifier = Pick<Testbed, 'settings' | 'read' | 'observer' | 'notes'>
+
 /**
- * Compares the saved runs with fresh ones, and returns the first mismatch. `record` makes a fresh run without faults. It is called a second
- * time only if the operator generates values.
+ * Compares the saved runs with fresh ones, and returns the first mismatch. `record` makes a fresh run without faults. Load or a random
+ * choice can make one run differ, so a difference counts only if a second run has it too.
+ *
+ * A resumed hunt keeps the results of points that were derived from the saved runs. So it also keeps those runs if only the requests differ.
  */
-export async function findMismatch({ runs }: Learning, read: FieldReader, record: () => Promise<Reference>): Promise<Mismatch | undefined> {
-  const fresh = await record()
+export async function findMismatch({ runs }: Learning, testbed: Verifier, record: () => Promise<Reference>): Promise<Mismatch | undefined> {
+  const isResumed = testbed.settings.resume !== undefined
+  const first = await record()
+  const differences = differencesOf(runs, first, testbed)
+  const second = differences.length > 0 ? await record() : undefined
+  const repeated = second ? differencesOf(runs, second, testbed) : []
+  const mismatch = differences.find(({ reason }) => repeated.some((other) => other.reason === reason))
+  if (mismatch) return mismatch
+  if (!isResumed) return steadyValue(runs, first, testbed.read, async () => second ?? record())
+  const requests = requestMismatch(runs, first)
+  if (requests)
+    testbed.notes.add(
+      `A fresh run without faults left the same objects, but sent other requests (${requests}). If the operator has changed, start without --resume.`,
+    )
+  return undefined
+}
+
+/** The ways in which a fresh run differs from the saved runs, with those of its objects first. */
+function differencesOf(runs: readonly Reference[], fresh: Reference, testbed: Verifier): Mismatch[] {
+  const differing = (what: string): Mismatch => ({ reason: `a fresh run without faults differed from it (${what})` })
+  const ofState = stateMismatches(runs, fresh, testbed.read).map((what) => ({ ...differing(what), isOfState: true }))
+  const checks = failuresInEveryRun([fresh], testbed).map(({ check }) => check)
+  const requests = testbed.settings.resume === undefined ? requestMismatch(runs, fresh) : undefined
+  return [...ofState, ...[checks, fresh.checker.unfinished ?? [], requests ?? []].flat().map(differing)]
+}
+
+/**
+ * The saved runs exclude varying values from all comparisons. If such a value has become constant, it would wrongly stay excluded. `record`
+ * is called only if the operator generates values.
+ */
+async function steadyValue(
+  runs: readonly Reference[],
+  fresh: Reference,
+  read: FieldReader,
+  record: () => Promise<Reference>,
+): Promise<Mismatch | undefined> {
   const isOfOperator = belongsToOperator([...runs, fresh])
-  const state = stateMismatch(runs, fresh, read, isOfOperator)
-  if (state) return { reason: `a fresh run without faults differed from it (${state})`, isOfState: true }
-  const problem = fresh.failures[0]?.check ?? fresh.checker.unfinished ?? requestMismatch(runs, fresh)
-  if (problem) return { reason: `a fresh run without faults differed from it (${problem})` }
-  // The saved runs exclude varying values from all comparisons. If such a value has become constant, it would wrongly stay excluded.
   const varyingIn = (some: readonly Reference[]): Set<string> => oracleOf(some, read).varying
   const [first = [], ...others] = runs.flatMap((run, i) => runs.slice(0, i).map((other) => varyingIn([run, other])))
   const generated = [...first].filter((key) => isOfOperator(key) && !key.startsWith('Pod ') && others.every((keys) => keys.has(key)))
@@ -104,23 +139,18 @@ function belongsToOperator(runs: readonly Reference[]): (key: string) => boolean
   return (key) => !given.has(key.replace(/: .*/s, ''))
 }
 
-function stateMismatch(
-  runs: readonly Reference[],
-  fresh: Reference,
-  read: FieldReader,
-  isOfOperator: (key: string) => boolean,
-): string | undefined {
-  if (runs.every(({ states }) => states.length !== fresh.states.length)) return 'the number of changes'
+function stateMismatches(runs: readonly Reference[], fresh: Reference, read: FieldReader): string[] {
+  if (runs.every(({ states }) => states.length !== fresh.states.length)) return ['the number of changes']
+  const isOfOperator = belongsToOperator([...runs, fresh])
   const oracle = oracleOf(runs, read)
   const differences = fresh.states.flatMap((state, stage) => [
     ...oracle.compare(stage, state),
     ...oracle.skippedActions(stage, state, new Hidden()),
   ])
-  return symptomsOf(differences.filter(({ object }) => isOfOperator(object))).map(keyOf)[0]
+  return symptomsOf(differences.filter(({ object }) => isOfOperator(object))).map(keyOf)
 }
 
-/** A call's label, with `*` for each word that contains a digit, because such a word may be a generated id. */
-const shapeOf = ({ label }: Call): string => `service ${label.replace(/[\w-]*\d[\w-]*/g, '*')}`
+const shapeOf = (call: Call): string => `service ${shapeOfCall(call)}`
 
 /**
  * Describes the first way in which the fresh run's requests differ, where all saved runs agree. Faults are placed at requests, so the saved

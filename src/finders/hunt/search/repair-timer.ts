@@ -8,7 +8,7 @@ import type { Failure } from '../types.js'
 
 /** Covers the usual periods of 30 and 60 seconds, with jitter. */
 const defaultTimeoutMs = 75_000
-/** Covers a period of five minutes. That is too long to wait for every finding. */
+/** Covers a period of five minutes. Only an operator that is known to have set a timer justifies so long a wait. */
 const slowTimeoutMs = 330_000
 const recoveryFactorMax = 30
 const margin = 1.25
@@ -28,7 +28,7 @@ export function noRetryFailure(request: string, settings: Settings): Failure {
 }
 
 export class RepairTimer {
-  /** Replaces the repair timeout for a wrong state that a restart repairs. 0 if the user has chosen how long to wait. */
+  /** Replaces the repair timeout if the operator has a timer, and a restart repairs the state. 0 if the user has chosen the wait. */
   readonly slowTimeoutMs: number
   readonly #settings: Settings
   /** Of the repairs within the repair timeout. */
@@ -51,11 +51,6 @@ export class RepairTimer {
   /** The wait for symptoms that have outlasted the whole repair timeout in another run. 0 if no timer is known. */
   get waitMs(): number {
     return Math.min(margin * this.#periodMs, repairTimeoutOf(this.#settings))
-  }
-
-  /** No timer up to this long can explain a finding. */
-  get ruledOutMs(): number {
-    return Math.max(repairTimeoutOf(this.#settings), this.slowTimeoutMs)
   }
 
   notes(): string[] {

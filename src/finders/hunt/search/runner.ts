@@ -6,7 +6,7 @@ import { Hidden } from '../../../faults/verdicts/hidden.js'
 import { RunCheckpoints } from '../checkpoints.js'
 import { Run } from '../run.js'
 import { operatorError, symptomCodes } from '../run-errors.js'
-import type { Moment, RunOptions } from '../run-options.js'
+import type { Moment, RunOptions, Unrepaired } from '../run-options.js'
 import { isAmong, matter, rootsOf, type Symptom, symptomsOf } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import { type Step, stepsThrough } from '../workload.js'
@@ -31,9 +31,9 @@ export interface AttemptOptions {
   /** Replaces that of the settings. */
   readonly repairTimeoutMs?: number
   /** See RunOptions. */
-  triesRestart?(isUnretried: boolean): boolean
+  triesRestart?(unrepaired: Unrepaired): boolean
   /** Called when a wrong state has outlasted the operator's known period, and the wait for a repair goes on. */
-  onOverdue?(symptoms: readonly Symptom[]): void
+  onOverdue?(symptoms: readonly Symptom[], run: Run): void
 }
 
 /** Whether the operator or the workload, and not hunt, made a run without faults fail. */
@@ -166,7 +166,8 @@ export class Runner {
       recoveryMs,
       repairTimeoutMs,
       triesRestart,
-      onUnrepaired: (symptoms: readonly Symptom[], waitedMs: number) => waitedMs >= timer.waitMs && options.onOverdue?.(symptoms),
+      onUnrepaired: (symptoms: readonly Symptom[], waitedMs: number): unknown =>
+        waitedMs >= timer.waitMs && options.onOverdue?.(symptoms, run),
       watchMs,
       isShort,
       harmless: this.baseline.harmless,

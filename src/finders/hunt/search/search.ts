@@ -8,13 +8,14 @@ import { SearchLoop } from '../../../faults/verdicts/search/loop.js'
 import { withSampleChanges } from '../explore/sample-result.js'
 import { maskEvidence } from '../mask-evidence.js'
 import type { Settings } from '../options.js'
-import { findingTitle } from '../report-text.js'
+import { findingTitle } from '../report/problems.js'
 import { operatorError } from '../run-errors.js'
 import { keyOf, type Symptom } from '../symptoms.js'
-import type { AcceptedFinding, Finding, HuntProgress, HuntResult, PointKind } from '../types.js'
+import type { AcceptedFinding, Failure, Finding, HuntProgress, HuntResult, PointKind } from '../types.js'
 import { reviewAccepted } from './accepted.js'
 import { referenceRuns } from './baseline.js'
 import { EarlyPoints } from './early-points.js'
+import { failuresInEveryRun } from './failing-baseline.js'
 import { failsHunt } from './findings.js'
 import { isObstacle, type Job } from './job.js'
 import type { HuntJobs } from './jobs.js'
@@ -22,12 +23,12 @@ import type { Learning } from './learning.js'
 import { watchLearning } from './learning-watch.js'
 import { isSettled, Ledger } from './ledger.js'
 import { type AnyPlan, isExplorePlan, isInShard, type Title, titleOf } from './plans.js'
-import { noRetry } from './repair-timer.js'
+import { noRetry, repairTimeoutOf } from './repair-timer.js'
 import { shardResultOf } from './shards.js'
 import { shrinkFinding } from './shrink-finding.js'
 import { Suspects, type Waiting } from './suspects.js'
 import type { TestContext, Tested } from './tested.js'
-import { assessHunt, type HuntFacts, timerAdvice } from './verdict.js'
+import { assessHunt, type HuntFacts } from './verdict.js'
 
 export interface SearchOptions {
   readonly settings: Settings
@@ -68,6 +69,8 @@ export class Search {
   #testingEnded: number | undefined
   /** The failures that points showed during the learning, before the ledger had any points. */
   readonly #earlySuspects = new Map<AnyPlan, Tested>()
+  /** If there are any, no point is tested. */
+  #failuresWithoutFaults: readonly Failure[] = []
 
   constructor(jobs: HuntJobs, options: SearchOptions) {
     this.#jobs = jobs
@@ -105,9 +108,9 @@ export class Search {
     this.#queue = this.#ledger.open(plans)
     this.#total = this.#queue.length
     this.#testingBegan = clock.monotonic()
-    if (settings.learnOnly) return
-    budget.onFirstResult()
     for (const [plan, seen] of this.#earlySuspects) this.#ledger.suspect(plan, seen)
+    if (settings.learnOnly || this.#failuresWithoutFaults.length > 0) return
+    budget.onFirstResult()
     const adopted = this.#adopt(early)
     const waiting = (): number => (this.#isOver() ? 0 : this.#queue.length)
     await Promise.all([adopted, this.#loop.publish().then(() => this.#jobs.each((job) => this.#testPoints(job), waiting))])
@@ -132,7 +135,7 @@ export class Search {
     const onRoom = (): void =>
       early.runSaved(
         saved,
-        (plan) => this.#isOwn(plan) && !this.#ledger.has(plan),
+        (plans) => this.#ledger.untested(plans.filter((plan) => this.#isOwn(plan))),
         (plan, position, total) => this.#progress('testing', titleOf(plan).description, position, total),
         learned.signal,
       )
@@ -184,6 +187,9 @@ export class Search {
     })
     const watching = watchLearning(this.#jobs, { mayAddNodes, report }, learned.signal)
     await Promise.race([learning, Promise.all([watching, settings.learnOnly || early.run(learned.signal)])]).finally(() => learned.abort())
+    this.#failuresWithoutFaults = failuresInEveryRun(this.#jobs.first.runner.baseline.references, this.#jobs.first.runner.testbed)
+    // The user may repair the cause in a way that no digest shows, such as a variable with a credential.
+    if (this.#failuresWithoutFaults.length > 0) return early
     await this.#options.save?.(this.#jobs.learning()).catch((error: unknown) => {
       if (settings.learnOnly) throw error
       this.#ledger.notes.add(`The runs without faults were not saved. ${messageOf(error)}`)
@@ -222,7 +228,7 @@ export class Search {
       claim: (symptoms) => this.#suspects.claim(plan, symptoms),
       onConfirming,
       // If the result cannot be saved, the end of the point reports that.
-      onSuspect: (symptoms, evidence) => void suspect({ outcome: 'unconfirmed', symptoms, ...(evidence && { evidence }) }).catch(() => {}),
+      onSuspect: (symptoms, evidence) => void suspect({ outcome: 'unconfirmed', symptoms, evidence }).catch(() => {}),
       budgetLeftMs: () => this.#options.budget.leftMs(),
     }
   }
@@ -245,7 +251,9 @@ export class Search {
       ...one,
       examples: one.examples.map((text) => testbed.observer.secrets.mask(text, true)),
     }))
+    const failuresWithoutFaults = this.#failuresWithoutFaults
     const facts: HuntFacts = {
+      failuresWithoutFaults,
       points,
       findings,
       idle,
@@ -269,10 +277,10 @@ export class Search {
         accepted: reviewAccepted(accepted, settings, facts),
       }),
       points,
+      ...(failuresWithoutFaults.length > 0 && { failuresWithoutFaults }),
       varying,
       hidden,
       notes: [
-        ...choices,
         ...testbed.operator.notes,
         ...new Set(this.#jobs.all.flatMap(({ runner }) => runner.testbed.network?.describeStandIns() ?? [])),
         ...new Set(this.#jobs.all.flatMap(({ runner }) => [...runner.testbed.notes])),
@@ -280,7 +288,7 @@ export class Search {
         ...notes,
         ...timer.notes(),
         ...crashes.map(({ actor, message }) => `The cluster's own actor "${actor}" crashed during the hunt: ${message}`),
-        ...timerAdvice(findings, timer.ruledOutMs),
+        ...choices,
         ...reasons,
       ],
       fingerprint,
@@ -293,6 +301,7 @@ export class Search {
         }),
       }),
       jobs: this.#jobs.all.length,
+      repairWaitMs: settings.recoveryMs + repairTimeoutOf(settings),
       durationMs: Math.round(budget.spentMs()),
       pointsPerMinute: this.#tested && Math.round((this.#tested * 600_000) / testingMs) / 10,
     })
@@ -316,8 +325,9 @@ export class Search {
       : 'The runs without faults had not finished.'
     const { reasons: _, ...assessment } = decide(findings.filter(failsHunt).map(findingTitle), [unmeasured(reason)])
     const facts = { command: settings.command, findings, points, varying: [], notes: [...choices, reason, place], fingerprint }
+    const { failuresWithoutFaults: _repaired, ...kept } = earlier ?? {}
     const result = {
-      ...earlier,
+      ...kept,
       ...assessment,
       ...facts,
       ...(settings.shard && { shard: shardResultOf(settings.shard, this.#options) }),
@@ -350,12 +360,13 @@ export class Search {
     const { signal } = job.runner.testbed.system
     const position = this.#total - this.#queue.length - 1
     this.#progress('testing', description, position, this.#total)
-    const onConfirming = (): void => this.#progress('confirming', description, position, this.#total)
+    const onConfirming = (): void => {
+      this.#jobs.confirming.add(job)
+      this.#progress('confirming', description, position, this.#total)
+    }
     // Stopping the cluster can look like any outcome.
-    const tested = await job.test(
-      plan,
-      this.#contextOf(plan, onConfirming, async (seen) => (signal.aborted ? undefined : suspect(seen))),
-    )
+    const context = this.#contextOf(plan, onConfirming, async (seen) => (signal.aborted ? undefined : suspect(seen)))
+    const tested = await job.test(plan, context).finally(() => this.#jobs.confirming.delete(job))
     signal.throwIfAborted()
     return tested
   }
@@ -369,15 +380,13 @@ export class Search {
       this.#ledger.notes.add(
         "Job 1, which has the machine's network, took over the points whose result may have been due to a host that was out of reach.",
       )
-      if (tested.symptoms) this.#ledger.add(plan, { outcome: 'unconfirmed', symptoms: tested.symptoms })
+      if (tested.symptoms) this.#ledger.add(plan, { outcome: 'unconfirmed', symptoms: tested.symptoms, doubt: 'no-network' })
       this.#forFirstJob.push(plan)
       this.#queue.unshift(...this.#suspects.release(plan).map((other) => other.plan))
       return
     }
     const isInDoubt = tested.needsNetwork && tested.outcome === 'failed'
-    if (isInDoubt)
-      this.#ledger.notes.add('A point failed while the operator tried to reach a host. Free its port, so that job 1 has a network.')
-    this.#record(plan, isInDoubt ? { ...tested, outcome: 'unconfirmed' } : tested)
+    this.#record(plan, isInDoubt ? { ...tested, outcome: 'unconfirmed', doubt: 'no-network' } : tested)
     this.#release(plan)
   }
 

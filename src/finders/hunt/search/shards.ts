@@ -6,7 +6,7 @@ import { count, without } from '../../../faults/verdicts/report/parts.js'
 import { type ShardFormat, ShardMerge } from '../../../faults/verdicts/search/merge.js'
 import { linesOfOtherShards } from '../../../faults/verdicts/search/shard.js'
 import { namedFaults, type Settings } from '../options.js'
-import { findingTitle } from '../report-text.js'
+import { findingTitle } from '../report/problems.js'
 import { readHuntResult } from '../stored-result.js'
 import type { Testbed } from '../testbed.js'
 import type { AcceptedFinding, Finding, HuntResult, HuntShard, PointResult } from '../types.js'
@@ -89,6 +89,7 @@ export function mergeHunts(shards: readonly HuntResult[]): HuntResult {
     obligations: ofWhole(first, points, missing),
   })
   const accepted = mergeAccepted(results, merge.isWhole, missing, findings)
+  const repairWaitsMs = results.flatMap(({ repairWaitMs }) => repairWaitMs ?? [])
   return {
     ...assessment,
     command: first.command,
@@ -101,6 +102,7 @@ export function mergeHunts(shards: readonly HuntResult[]): HuntResult {
     // Only results of one and the same hunt can be resumed together.
     ...(merge.haveSameInputs && first.shard && first.digests && { fingerprint: first.shard.fingerprint, digests: first.digests }),
     ...(first.sampleChanges && { sampleChanges: first.sampleChanges }),
+    ...(repairWaitsMs.length > 0 && { repairWaitMs: Math.min(...repairWaitsMs) }),
     durationMs: Math.max(...results.map(({ durationMs }) => durationMs)),
     pointsPerMinute: Math.round(10 * results.reduce((sum, { pointsPerMinute }) => sum + pointsPerMinute, 0)) / 10,
     jobs: results.reduce((sum, { jobs }) => sum + jobs, 0),

@@ -9,6 +9,8 @@ export interface Tested {
   readonly reasons?: readonly string[]
   /** Absent in a failure whose symptoms are those of a known finding. */
   readonly evidence?: Evidence
+  /** In an unconfirmed point. Default 'cut-short'. */
+  readonly doubt?: PointResult['doubt']
   readonly effects?: readonly Effect[]
   /** In a point that is not reached: it turned out to be no point, because its fault has nothing to act on or to be compared with. */
   readonly isInapplicable?: boolean
@@ -27,8 +29,8 @@ export interface TestContext {
   isKnown(symptoms: readonly Symptom[]): boolean
   /** See Suspects.claim(). */
   claim(symptoms: readonly Symptom[]): boolean
-  /** Called when the point shows a failure that is still to be confirmed. The evidence exists once its run has ended. */
-  onSuspect(symptoms: readonly Symptom[], evidence?: Evidence): void
+  /** Called when the point shows a failure that is still to be confirmed. Its run may still be waiting for a repair. */
+  onSuspect(symptoms: readonly Symptom[], evidence: Evidence): void
   onConfirming(): void
   budgetLeftMs(): number
 }

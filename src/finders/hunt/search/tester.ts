@@ -17,13 +17,12 @@
  */
 
 import { decide } from '../../../base/obligations.js'
-import { formatDuration } from '../../../faults/verdicts/duration.js'
 import type { Hidden } from '../../../faults/verdicts/hidden.js'
 import { effectName } from '../faults/catalog.js'
 import { orderKey } from '../fields.js'
 import { kindOf } from '../harm.js'
-import { maskEvidence } from '../mask-evidence.js'
 import type { Run } from '../run.js'
+import type { Unrepaired } from '../run-options.js'
 import { isAmong, keyOf, rootsOf, type Symptom } from '../symptoms.js'
 import { type FaultPlan, titleOf } from './plans.js'
 import { noRetryFailure, repairTimeoutOf } from './repair-timer.js'
@@ -109,7 +108,7 @@ export class Tester {
         symptoms.length === 0
           ? outcomeByEffects(first)
           : ((await this.#asTraces(first, symptoms)) ?? this.#join(first, symptoms) ?? (await this.#confirm(first)))
-      if (!result) tested = { outcome: 'unconfirmed', symptoms }
+      if (!result) tested = { outcome: 'unconfirmed', symptoms, doubt: 'not-repeated' }
       else if (result.outcome !== 'not-reached' || result.symptoms) return result
       else tested = { ...result, isInapplicable: ++runsWithoutEffect === attemptsMax }
     }
@@ -140,8 +139,8 @@ export class Tester {
       this.#hasAwaitedRepair = !mayBeHarmless && !this.#context.isKnown(symptoms) && this.#context.claim(symptoms)
       return this.#hasAwaitedRepair
     }
-    const triesRestart = (isUnretried: boolean): boolean =>
-      this.#hasAwaitedRepair && (isUnretried || this.#runner.baseline.timer.slowTimeoutMs > 0)
+    const triesRestart = ({ isUnretried, hasTimer }: Unrepaired): boolean =>
+      this.#hasAwaitedRepair && (isUnretried || (hasTimer && this.#runner.baseline.timer.slowTimeoutMs > 0))
     this.#hasAwaitedRepair = false
     return this.#runner.attempt(this.#plan, {
       mayBeShort: this.#runner.baseline.isLong ? round < attemptsMax - 1 : round === 0 && watchMs === 0,
@@ -149,12 +148,12 @@ export class Tester {
       watchMs,
       isNew,
       triesRestart,
-      onOverdue: (symptoms) => this.#hasAwaitedRepair && this.#suspect(symptoms),
+      onOverdue: (symptoms, run) => this.#hasAwaitedRepair && this.#suspect(symptoms, run),
     })
   }
 
-  #suspect(symptoms: readonly Symptom[]): void {
-    if (symptoms !== this.#suspected) this.#context.onSuspect(symptoms)
+  #suspect(symptoms: readonly Symptom[], run: Run): void {
+    if (symptoms !== this.#suspected) this.#context.onSuspect(symptoms, run.evidenceSoFar())
     this.#suspected = symptoms
   }
 
@@ -174,13 +173,14 @@ export class Tester {
   #join(run: Run, symptoms: readonly Symptom[]): Tested | undefined {
     if (run.doubt) return undefined
     if (this.#context.isKnown(symptoms)) return { outcome: 'failed', symptoms }
-    return this.#context.claim(symptoms) ? undefined : { outcome: 'unconfirmed', symptoms, isWaiting: true }
+    if (this.#context.claim(symptoms)) return undefined
+    return { outcome: 'unconfirmed', symptoms, evidence: this.#runner.baseline.evidence(run), isWaiting: true }
   }
 
   /** Repeats the failure. Undefined if the symptoms are explained, but the point still has to be run to its end. */
   async #confirm(first: Run): Promise<Tested | undefined> {
     const { baseline, testbed } = this.#runner
-    this.#context.onSuspect(baseline.symptoms(first), maskEvidence(testbed.observer.secrets, baseline.evidence(first)))
+    this.#context.onSuspect(baseline.symptoms(first), baseline.evidence(first))
     this.#context.onConfirming()
     const usualMs = repairTimeoutOf(testbed.settings)
     this.#unretried = first.isRepairedByRestart ? first.unretried : undefined
@@ -215,11 +215,11 @@ export class Tester {
     const hasControl = await this.#control(first, second)
     const symptoms = this.#runner.baseline.symptoms(first)
     if (symptoms.length === 0) return this.#outcomeOfExplained(second)
-    const doubt = first.doubt ?? second.doubt
-    if (doubt) this.#notes.push(doubt)
-    if (doubt || !hasControl) return { outcome: 'unconfirmed', symptoms }
+    if (first.doubt ?? second.doubt) return { outcome: 'unconfirmed', symptoms, doubt: 'overloaded' }
+    if (!hasControl) return { outcome: 'unconfirmed', symptoms, doubt: 'no-control' }
     if (this.#isRepeated(first, second)) return this.#outcomeOfRepeated(second)
-    if (!first.start || !this.#isRepeated(first, await this.#repeat({ mayBeShort: true }))) return { outcome: 'unconfirmed', symptoms }
+    if (!first.start || !this.#isRepeated(first, await this.#repeat({ mayBeShort: true })))
+      return { outcome: 'unconfirmed', symptoms, doubt: 'not-repeated' }
     this.#distrust(first.start.change)
     return undefined
   }
@@ -234,11 +234,7 @@ export class Tester {
   }
 
   #cutShort(run: Run): Tested {
-    const { baseline } = this.#runner
-    this.#notes.push(
-      `The budget cut short the wait for a slow timer (${formatDuration(baseline.timer.slowTimeoutMs)}) at a point that a restart repairs, so it is unconfirmed. Raise --budget, or set --repair-timeout to the operator's longest timer.`,
-    )
-    return { outcome: 'unconfirmed', symptoms: baseline.symptoms(run) }
+    return { outcome: 'unconfirmed', symptoms: this.#runner.baseline.symptoms(run), doubt: 'slow-timer' }
   }
 
   /** Undefined if another job has learned meanwhile that the symptoms also occur without faults. */

@@ -1,18 +1,16 @@
 /** The obligations of a hunt, from which its verdict follows. */
 
 import { type Decision, decide, type HiddenCount, type Obligation, outOfScope, unmeasured } from '../../../base/obligations.js'
-import { formatDuration } from '../../../faults/verdicts/duration.js'
 import { hiddenLine } from '../../../faults/verdicts/hidden.js'
+import { count } from '../../../faults/verdicts/report/parts.js'
 import { linesOfOtherShards } from '../../../faults/verdicts/search/shard.js'
 import { effectName } from '../faults/catalog.js'
 import { invariantsOf } from '../invariants.js'
 import { namedFaults, type Settings } from '../options.js'
-import { isRepairable } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
-import type { Finding, PointKind, PointResult } from '../types.js'
+import type { Failure, Finding, PointKind, PointResult } from '../types.js'
 import { failsHunt } from './findings.js'
 import { isSettled } from './ledger.js'
-import { noRetry } from './repair-timer.js'
 
 export interface HuntFacts {
   readonly points: readonly PointResult[]
@@ -25,7 +23,9 @@ export interface HuntFacts {
   readonly isOutOfTime: boolean
   /** False while points are running, and after an interrupt. */
   readonly isFinished: boolean
-  /** What fails even without faults. */
+  /** See HuntResult. */
+  readonly failuresWithoutFaults?: readonly Failure[]
+  /** What failed in any run without faults. */
   readonly broken: readonly string[]
   /** The kinds of the objects that the workload changed. */
   readonly kinds: readonly string[]
@@ -36,26 +36,31 @@ export interface HuntFacts {
 export function assessHunt(testbed: Testbed, facts: HuntFacts): Decision {
   const failed = facts.points.filter(({ outcome }) => outcome === 'failed')
   const failures = failed.filter(({ finding = 0 }) => failsHunt(facts.findings[finding - 1] ?? {})).map(({ description }) => description)
-  const obligations = [
-    ...(testbed.settings.allowPartial && facts.isFinished ? ofPartialHunt(facts) : ofPoints(facts)),
-    ...(failed.length > failures.length
-      ? [outOfScope(`what follows an accepted finding, or one below --fail-on, in its runs (${failed.length - failures.length})`)]
-      : []),
-    ...facts.broken.map((reason) => unmeasured(reason)),
-    ...ofChecks(testbed, facts),
-    ...ofChosenKinds(testbed.settings, facts),
-    ...ofEffects(testbed.settings, facts),
-    ...limitsOf(testbed, facts).map(outOfScope),
-    ...hiddenLine(facts.hidden ?? []),
-  ]
+  const obligations = facts.failuresWithoutFaults?.length
+    ? facts.failuresWithoutFaults.map(ofFailureWithoutFaults)
+    : [
+        ...(testbed.settings.allowPartial && facts.isFinished ? ofPartialHunt(facts) : ofPoints(facts)),
+        ...(failed.length > failures.length
+          ? [outOfScope(`what follows an accepted finding, or one below --fail-on, in its runs (${failed.length - failures.length})`)]
+          : []),
+        ...facts.broken.map((reason) => unmeasured(reason)),
+        ...ofChecks(testbed, facts),
+        ...limitsOf(testbed, facts).map(outOfScope),
+        ...ofChosenKinds(testbed.settings, facts),
+        ...ofEffects(testbed.settings, facts),
+        ...hiddenLine(facts.hidden ?? []),
+      ]
   return { ...decide(failures, obligations), reasons: decide([], obligations).reasons }
 }
+
+const ofFailureWithoutFaults = ({ check, message }: Failure): Obligation =>
+  unmeasured(`The operator fails even without faults, so hunt stopped: ${message}. Fix that, or pass --ignore ${check} if it is intended.`)
 
 /** There must be a point, if only in another shard, and each must be tested. */
 function ofPoints({ points, inOtherShards, isOutOfTime }: HuntFacts, excused: readonly PointResult[] = []): Obligation[] {
   const none = (outcome: PointResult['outcome'], describe: (share: string) => string): Obligation[] => {
-    const count = points.filter((point) => point.outcome === outcome && !point.isTolerated && !excused.includes(point)).length
-    return count > 0 ? [unmeasured(describe(`${count} of ${points.length} points`))] : []
+    const open = points.filter((point) => point.outcome === outcome && !point.isTolerated && !excused.includes(point)).length
+    return open > 0 ? [unmeasured(describe(`${open} of ${points.length} points`))] : []
   }
   return [
     { measured: points.length + inOtherShards, unmet: 'None of the chosen faults applies to this operator.' },
@@ -64,11 +69,7 @@ function ofPoints({ points, inOtherShards, isOutOfTime }: HuntFacts, excused: re
       (share) => `${isOutOfTime ? 'The time budget ran out' : 'The hunt stopped'} with ${share} untested. Continue with --resume.`,
     ),
     ...none('not-reached', (share) => `The fault never acted, or the run could not be made or checked, at ${share}.`),
-    ...none(
-      'unconfirmed',
-      (share) =>
-        `A failure was not confirmed at ${share}. It may depend on a race or a slow timer${isOutOfTime ? ', or the time budget ran out first' : ''}. --resume tests them again.`,
-    ),
+    ...none('unconfirmed', (share) => `A failure was not confirmed at ${share}. --resume tests them first.`),
   ]
 }
 
@@ -100,7 +101,7 @@ function ofChecks({ settings, workload }: Testbed, { points, kinds }: HuntFacts)
   const underFaults = {
     ...outOfScope('the operator under any fault'),
     measured: tested.length - explored,
-    met: `API objects${settings.check ? ' and the check command' : ''} against runs without faults, ${when}${changed}; ${invariantsOf(settings).length} invariants; crash loops`,
+    met: `API objects${settings.check ? ' and the check command' : ''}, compared with runs without faults ${when}${changed}; ${invariantsOf(settings).length} invariants; crash loops`,
   }
   const underChanges = {
     ...outOfScope('generated changes to the sample'),
@@ -113,17 +114,17 @@ function ofChecks({ settings, workload }: Testbed, { points, kinds }: HuntFacts)
 /** What the user asked for by name must have a point. */
 function ofChosenKinds(settings: Settings, { derived, idle }: HuntFacts): Obligation[] {
   if (settings.plan !== undefined) return []
-  const count = (kind: PointKind): number =>
+  const pointsOf = (kind: PointKind): number =>
     derived.filter((one) => one === kind).length - idle.filter(({ fault }) => fault === kind).length
   const named = namedFaults(settings)
   const applies = (fault: PointKind): boolean => fault !== 'stale-read' || settings.service !== undefined
-  const unused = settings.faults.filter((fault) => applies(fault) && !named.includes(fault) && count(fault) <= 0)
+  const unused = settings.faults.filter((fault) => applies(fault) && !named.includes(fault) && pointsOf(fault) <= 0)
   return [
     ...named.map((fault) => ({
-      measured: count(fault),
+      measured: pointsOf(fault),
       unmet: `The fault ${fault} has nothing to act on. Change the workload, or leave it out of --faults.`,
     })),
-    ...(settings.explore ? [{ measured: count('explore'), unmet: '--explore found no field to change.' }] : []),
+    ...(settings.explore ? [{ measured: pointsOf('explore'), unmet: '--explore found no field to change.' }] : []),
     ...(unused.length > 0 ? [outOfScope(`faults with nothing to act on: ${unused.join(', ')}`)] : []),
   ]
 }
@@ -145,7 +146,9 @@ function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards 
   return [
     ...(tolerated > 0 ? [`the unconfirmed failures that are accepted or below --fail-on (${tolerated})`] : []),
     ...(short > 0
-      ? [`later changes, and what the operator remembers of earlier ones, at the points with short runs (${short}; see --whole-runs)`]
+      ? [
+          `later changes, and what the operator remembers of earlier ones, in ${count(short, 'short run')} of only a part of the workload (see --whole-runs)`,
+        ]
       : []),
     ...idle.map(({ description, symptoms = [] }) => `${description}: ${symptoms.join(', ')}`),
     ...(inherited > 0 ? [`the fault's effect at the points that an earlier release passed (${inherited})`] : []),
@@ -164,15 +167,4 @@ function outsideLimitsOf({ service, check, reset }: Settings): string[] {
     ...(check ? ['the order of its lines of text, and of most lists of resources with ids or names'] : []),
     ...(!service && (check ?? reset) ? ["the operator's calls to other servers, which got no faults (see --service)"] : []),
   ]
-}
-
-/** A state that is only late looks like a bug. */
-export function timerAdvice(findings: readonly Finding[], waitedMs: number): string[] {
-  const mayHeal = findings.some(
-    ({ accepted, differences, failures }) =>
-      !accepted && differences.length > 0 && differences.every(isRepairable) && !failures.some(({ check }) => check === noRetry),
-  )
-  return mayHeal
-    ? [`If the operator retries or repairs on a timer that is longer than ${formatDuration(waitedMs)}, raise --repair-timeout above it.`]
-    : []
 }

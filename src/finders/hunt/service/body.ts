@@ -21,6 +21,18 @@ function unescaped(json: string): string {
   }
 }
 
+/** Whether a body is an error of JSON-RPC or GraphQL. These protocols send one with status 200. */
+export function isRpcError(text: string): boolean {
+  if (!/"errors?"\s*:/.test(text)) return false
+  try {
+    const { jsonrpc, error, errors, data } = JSON.parse(text)
+    const hasData = Object.values(data ?? {}).some((value) => value !== null)
+    return jsonrpc ? Boolean(error) : typeof errors?.[0]?.message === 'string' && !hasData
+  } catch {
+    return false
+  }
+}
+
 /** The words that can be generated ids. */
 export const idsIn = (text: string): string[] => text.match(/[\w-]{6,}/g)?.filter((word) => /\d|^[A-Z]{16}/.test(word)) ?? []
 

@@ -3,7 +3,7 @@ import { joinBytes } from '../../../base/bytes.js'
 import { digestOf } from '../../../base/digest.js'
 import type { SecretValues } from '../../../faults/verdicts/secrets.js'
 import type { Call, Recording } from '../recording.js'
-import { idsIn, ownIdsOf } from './body.js'
+import { idsIn, isRpcError, ownIdsOf } from './body.js'
 import { classifyCall } from './classify.js'
 import { credentialsInBody, credentialsInHeaders, credentialsInParameters } from './credentials.js'
 import { type HttpRequest, type HttpResponse, type OutsideService, searchedBytesMax, textOf, whole } from './http.js'
@@ -35,6 +35,7 @@ export interface CallRun extends Pick<Recording, 'changes' | 'writes'> {
 
 /** Once a run has recorded this many calls, it stops recording repeated calls. No fault is injected at a repeated call anyway. */
 export const repeatsMax = 5_000
+const refusalLengthMax = 2_000
 
 export class CallLog {
   /**
@@ -77,7 +78,11 @@ export class CallLog {
     if (call.isWrite || replaced || status >= 400) this.#run.record('request', `${subject}: ${status}`, { subject, status })
     if (replaced) return replaced
     this.#learn(credentialsInHeaders(headers))
-    const body = observed(response, (text) => (call.isWrite ? this.#afterWrite(call, response, text) : this.#afterRead(open, text)))
+    const body = observed(response, (text) => {
+      if (call.isWrite) this.#afterWrite(call, response, text)
+      else this.#afterRead(open, text)
+      if (status >= 300 || isRpcError(text)) call.refusal = text.slice(0, refusalLengthMax)
+    })
     try {
       if (call.isWrite) await hooks.afterCall?.(open)
     } catch (error) {
