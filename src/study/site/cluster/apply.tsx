@@ -1,29 +1,25 @@
 /** The YAML editor, and the output of the user's last action. */
-import { useState } from 'preact/hooks'
+import { useLayoutEffect } from 'preact/hooks'
 import { Card } from '../../dashboard/ui/components/basics.js'
+import { useStore } from '../../dashboard/ui/lib/store.js'
 import { examples } from '../../playground/examples.js'
 import type { PlayerState, Shown } from '../../playground/player.js'
 import { Editor } from '../ui/editor.js'
+import { YamlPicker } from '../ui/yaml-picker.js'
+import { YamlTexts } from '../ui/yaml-texts.js'
 import { act } from './connection.js'
 
-/** While hidden, it keeps its text. */
+const texts = new YamlTexts(examples)
+
 export function Apply({ shown, error, isHidden }: { shown: Shown; error: PlayerState['error']; isHidden: boolean }) {
-  const [yaml, setYaml] = useState(shown.applied ?? examples[0].yaml)
-  const [example, setExample] = useState(examples.find((one) => one.yaml === yaml))
-  const choose = (title: string): void => {
-    const chosen = examples.find((one) => one.title === title) ?? examples[0]
-    setExample(chosen)
-    setYaml(chosen.yaml)
-  }
+  const { yaml, suggestion } = useStore(texts.state).shown
+  useLayoutEffect(() => {
+    if (shown.applied !== undefined) texts.offer(shown.applied)
+  }, [])
   const apply = (): void => act({ type: 'apply', yaml })
   const tools = (
     <>
-      <select aria-label="Example" value={example?.title ?? ''} onChange={({ currentTarget }) => choose(currentTarget.value)}>
-        {!example && <option value="">Examples</option>}
-        {examples.map(({ title }) => (
-          <option key={title}>{title}</option>
-        ))}
-      </select>
+      <YamlPicker texts={texts} />
       <button type="button" class="primary" title="Ctrl+Enter" onClick={apply}>
         Apply
       </button>
@@ -32,8 +28,8 @@ export function Apply({ shown, error, isHidden }: { shown: Shown; error: PlayerS
   return (
     <>
       <Card title="YAML" tools={tools} class={`cluster-apply ${isHidden ? 'is-hidden' : ''}`}>
-        {example && <p class="cluster-hint">{example.suggestion}</p>}
-        <Editor value={yaml} onChange={setYaml} onSubmit={apply} label="Manifests" language="text" />
+        {suggestion && <p class="cluster-hint">{suggestion}</p>}
+        <Editor value={yaml} onChange={(text) => texts.edit(text)} onSubmit={apply} label="Manifests" language="text" />
       </Card>
       <Output action={shown.view.lastAction} refusal={error?.message} />
     </>

@@ -1,9 +1,10 @@
-/** The state of the manifest check, which outlives its page. The YAML can hold Secrets, so it is never stored or put in the address. */
+/** The state of the manifest check, which outlives its page. */
 import { Store } from '../../dashboard/ui/lib/store.js'
 import { checkExamples } from '../../playground/examples.js'
 import type { CheckRequest, CheckState } from '../../playground/manifest-check.js'
+import { YamlTexts } from './yaml-texts.js'
 
-export const input = new Store(checkExamples[0].yaml)
+export const texts = new YamlTexts(checkExamples)
 
 /** The last check, with the text that it is about. */
 export const check = new Store<(CheckState & { readonly yaml: string }) | { readonly status: 'new' | 'cancelled' }>({ status: 'new' })
@@ -23,7 +24,7 @@ export function cancelCheck(): void {
 /** Each check has its own instance of the cluster page's worker. Ending it frees the memory, and leaves that page's cluster alone. */
 export function startCheck(): void {
   stopWorker()
-  const yaml = input.value
+  const { yaml } = texts.state.value.shown
   const own = new Worker('cluster-worker.js')
   worker = own
   const show = (state: CheckState): void => {

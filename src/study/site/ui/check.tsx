@@ -2,26 +2,21 @@
 import { useEffect, useState } from 'preact/hooks'
 import { Card, Empty, Notice } from '../../dashboard/ui/components/basics.js'
 import { useStore } from '../../dashboard/ui/lib/store.js'
-import { checkExamples } from '../../playground/examples.js'
-import { cancelCheck, check, input, startCheck } from './check-session.js'
+import { cancelCheck, check, startCheck, texts } from './check-session.js'
 import { download } from './download.js'
 import { Editor } from './editor.js'
+import { YamlPicker } from './yaml-picker.js'
 import './check.css'
 
+const privacyNote = 'Your YAML can hold Secrets, so it is not saved. It stays in this tab until you reload or close it.'
+
 export function CheckPage() {
-  const yaml = useStore(input)
+  const { yaml, suggestion } = useStore(texts.state).shown
   const [selected, setSelected] = useState<{ line: number }>()
   useEffect(() => void (document.title = 'Check manifests · Troupe study'), [])
-  const example = checkExamples.find((one) => one.yaml === yaml)
-  const choose = (title: string): void => input.set(checkExamples.find((one) => one.title === title)?.yaml ?? yaml)
   const tools = (
     <>
-      <select aria-label="Example" value={example?.title ?? ''} onChange={({ currentTarget }) => choose(currentTarget.value)}>
-        {!example && <option value="">Examples</option>}
-        {checkExamples.map(({ title }) => (
-          <option key={title}>{title}</option>
-        ))}
-      </select>
+      <YamlPicker texts={texts} />
       <button type="button" class="primary" title="Ctrl+Enter" onClick={startCheck}>
         Check
       </button>
@@ -32,13 +27,13 @@ export function CheckPage() {
       <Card title="YAML" tools={tools}>
         <Editor
           value={yaml}
-          onChange={(text) => input.set(text)}
+          onChange={(text) => texts.edit(text)}
           onSubmit={startCheck}
           label="Manifests"
           language="text"
           selected={selected}
         />
-        <p class="pad muted">{example?.suggestion ?? 'Your YAML stays in this tab, and is lost when you reload it.'}</p>
+        <p class="pad muted">{texts.showsOwn ? privacyNote : suggestion}</p>
       </Card>
       <Result yaml={yaml} onLine={(line) => setSelected({ line })} />
     </div>

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks'
 import { Dialog, Notice } from '../../dashboard/ui/components/basics.js'
 import { download } from './download.js'
+import { whyUnsaved } from './drafts.js'
 import { Editor } from './editor.js'
 import { outcomes } from './outcomes.js'
 import type { Session, Version } from './session.js'
@@ -11,9 +12,15 @@ interface Props {
   session: Session
 }
 
+const unsavedNotices = {
+  'storage-full': "This edit is not saved, because the browser's storage is full. Download it to keep it.",
+  'other-tab': 'This edit is not saved, because another tab has saved a different one. Download it to keep it, or discard it to see the other.',
+}
+
 export function CodeCard({ session }: Props) {
   const { busy, error } = session.state.value
-  const { lab } = session.lesson
+  const { name, lab } = session.lesson
+  const unsaved = whyUnsaved(name)
   return (
     <section class="card code" aria-label="Code">
       <header>
@@ -36,6 +43,7 @@ export function CodeCard({ session }: Props) {
         onChange={(code) => session.edit(code)}
         onSubmit={() => session.check()}
       />
+      {unsaved && <Notice tone="warn">{unsavedNotices[unsaved]}</Notice>}
       {error ? <Notice>{error}</Notice> : !lab && <CheckOutcome session={session} />}
       <Footer session={session} />
     </section>
@@ -64,11 +72,11 @@ function Versions({ session }: Props) {
 }
 
 function CheckOutcome({ session }: Props) {
-  const { busy, check, checkedRuns = 0 } = session.state.value
+  const { busy, checkedRuns = 0 } = session.state.value
   if (busy === 'check') return <div class="notice accent">Checking… {checkedRuns.toLocaleString('en')} runs so far</div>
-  // A result says nothing about other code.
-  if (check?.code !== session.code) return null
-  const { outcome, summary } = check.result
+  const [result] = session.results
+  if (!result) return null
+  const { outcome, summary } = result
   return (
     <output class={`notice ${outcomes[outcome].tone}`} aria-label="Check result">
       <strong>{outcomes[outcome].checkTitle}.</strong> <span class="plain">{summary}</span>{' '}
@@ -85,10 +93,11 @@ function Footer({ session }: Props) {
     void session.discardDraft()
   }
   const readOnlyHint = session.awaitsConsent ? 'This code has not run.' : 'Read-only while you have an edit.'
+  const editedHint = whyUnsaved(session.lesson.name) ? 'Not saved.' : 'Saved in this browser.'
   return (
     <footer class="row tight small">
       <span class="muted clip hint">
-        {session.isReadOnly ? readOnlyHint : version === 'edited' ? 'Saved in this browser.' : 'You can edit this code.'}
+        {session.isReadOnly ? readOnlyHint : version === 'edited' ? editedHint : 'You can edit this code.'}
       </span>
       <span class="muted clip leave-hint">Esc, then Tab, leaves the editor.</span>
       {version === 'edited' && (

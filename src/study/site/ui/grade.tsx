@@ -5,6 +5,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import { scoreOf } from '../../labs/score.js'
 import type { LabOutline } from '../protocol.js'
 import { outcomes } from './outcomes.js'
+import { scoreText } from './progress.js'
 import type { Session } from './session.js'
 import { NextLink } from './verdict.js'
 
@@ -13,31 +14,28 @@ interface Props {
   session: Session
 }
 
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0)
-
-export function Grade({ lab: { tests }, session, onChoose }: Props & { onChoose(test: number): void }) {
-  const { busy, grade, test: shown, checkedRuns = 0 } = session.state.value
-  const results = grade?.results ?? []
+export function Grade({ lab, session, onChoose }: Props & { onChoose(test: number): void }) {
+  const { busy, checked, test: shown, checkedRuns = 0 } = session.state.value
+  const { tests } = lab
+  const { results } = session
+  const finished = checked?.results.length ?? 0
   const strip = useRef<HTMLElement>(null)
-  useLayoutEffect(() => void strip.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' }), [grade, shown])
+  useLayoutEffect(() => void strip.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' }), [checked, shown])
   if (busy === 'check')
     return (
       <div class="notice accent">
-        Test {results.length + 1} of {tests.length}: {tests[results.length]?.name}… {checkedRuns} runs so far
+        Test {finished + 1} of {tests.length}: {tests[finished]?.name}… {checkedRuns} runs so far
       </div>
     )
-  // A score needs every test, and says nothing about other code.
-  if (grade?.code !== session.code || results.length < tests.length) return null
+  // A score needs every test.
+  if (results.length < tests.length) return null
   const rows = tests.flatMap((test, i) => (results[i] ? [{ ...test, ...results[i], score: scoreOf(test.points, results[i]) }] : []))
-  const score = sum(rows.map((row) => row.score))
-  const maxScore = sum(rows.map((row) => row.points))
+  const isFull = rows.every(({ score, points }) => score === points)
   return (
-    <section ref={strip} class={`grade ${score === maxScore ? 'ok' : 'warn'}`} aria-label="Grade">
+    <section ref={strip} class={`grade ${isFull ? 'ok' : 'warn'}`} aria-label="Grade">
       <header>
-        <output aria-label="Score">
-          {score} of {maxScore} points
-        </output>
-        {score === maxScore ? <NextLink session={session} /> : <span class="muted small">Choose a test to see its run</span>}
+        <output aria-label="Score">{scoreText(lab, results)}</output>
+        {isFull ? <NextLink session={session} /> : <span class="muted small">Choose a test to see its run</span>}
       </header>
       {rows.map((row, index) => (
         <button key={row.name} type="button" title={row.summary} aria-current={index === shown} onClick={() => onChoose(index)}>
@@ -57,8 +55,9 @@ export function Grade({ lab: { tests }, session, onChoose }: Props & { onChoose(
 }
 
 export function TestPicker({ lab: { tests }, session, children }: Props & { children: ComponentChildren }) {
-  const { test, grade } = session.state.value
-  const result = grade?.code === session.code ? grade.results[test] : undefined
+  const { test } = session.state.value
+  const result = session.results[test]
+  const hasRun = Boolean(result?.counterexample ?? result?.replay)
   return (
     <>
       <div class="test-picker muted">
@@ -72,7 +71,7 @@ export function TestPicker({ lab: { tests }, session, children }: Props & { chil
         </select>
         {children}
       </div>
-      {result && result.outcome !== 'passed' && !result.counterexample && <div class="notice warn">{result.summary}</div>}
+      {result && result.outcome !== 'passed' && !hasRun && <div class="notice warn">{result.summary}</div>}
     </>
   )
 }

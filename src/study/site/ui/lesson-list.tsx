@@ -2,17 +2,19 @@
 import type { ComponentChildren } from 'preact'
 import { Badge } from '../../dashboard/ui/components/basics.js'
 import { href } from '../../dashboard/ui/lib/router.js'
-import type { Lesson } from '../../lesson-file.js'
-import { pagesOf, type Site } from '../protocol.js'
+import { useStore } from '../../dashboard/ui/lib/store.js'
+import { pagesOf, type Site, type SiteLesson } from '../protocol.js'
 import { readDraft } from './drafts.js'
 import { Markdown, splitLead } from './markdown.js'
+import { progressOf } from './progress.js'
+import { otherTabs } from './storage.js'
 
 /** The link to a lesson. It opens the student's edited version, if there is one. */
 export const lessonHref = (name: string): string => href('lesson', { name, use: readDraft(name) === undefined ? undefined : 'edited' })
 
 export function LessonList({ site }: { site: Site }) {
   const { own, lessons, labs } = site
-  const [first] = pagesOf(site)
+  useStore(otherTabs)
   return (
     <div class="home">
       <header>
@@ -22,13 +24,7 @@ export function LessonList({ site }: { site: Site }) {
           crash actors until something breaks. Then edit the code, and let the model checker try to break it again. In a lab, you write the
           protocol and a grader plays the network.
         </p>
-        {first && (
-          <p>
-            <a class="next" href={lessonHref(first.name)}>
-              Start the course
-            </a>
-          </p>
-        )}
+        <Continue pages={pagesOf(site)} />
       </header>
       <Lessons title="Course lessons" lessons={own} />
       <div class="course">
@@ -67,7 +63,40 @@ export function LessonList({ site }: { site: Site }) {
   )
 }
 
-function Lessons({ title, lessons, children }: { title: string; lessons: readonly Lesson[]; children?: ComponentChildren }) {
+/** Links to the first lesson or lab that has not been passed. */
+function Continue({ pages }: { pages: readonly SiteLesson[] }) {
+  const remaining = pages.filter((lesson) => !progressOf(lesson).passed)
+  const passed = pages.length - remaining.length
+  const [next] = remaining
+  return (
+    <p class="row">
+      {next && (
+        <a class="next" href={lessonHref(next.name)}>
+          {passed === 0 ? 'Start the course' : `Continue: ${next.title}`}
+        </a>
+      )}
+      {passed > 0 && (
+        <output aria-label="Progress">
+          {passed} of {pages.length} passed
+        </output>
+      )}
+    </p>
+  )
+}
+
+function Status({ lesson }: { lesson: SiteLesson }) {
+  const { passed, score } = progressOf(lesson)
+  if (passed === 'now') return <Badge tone="ok">Passed</Badge>
+  const isEdited = readDraft(lesson.name) !== undefined
+  return (
+    <>
+      {passed === 'earlier' && <Badge tone="ok">An earlier version passed</Badge>}{' '}
+      {score ? <Badge tone="warn">{score}</Badge> : isEdited && <Badge tone="accent">Edited</Badge>}
+    </>
+  )
+}
+
+function Lessons({ title, lessons, children }: { title: string; lessons: readonly SiteLesson[]; children?: ComponentChildren }) {
   if (lessons.length === 0) return null
   return (
     <section aria-label={title}>
@@ -75,13 +104,13 @@ function Lessons({ title, lessons, children }: { title: string; lessons: readonl
         {title} <span class="muted">{children}</span>
       </h3>
       <ol class="card syllabus">
-        {lessons.map(({ name, title, question }) => (
-          <li key={name}>
-            <a href={lessonHref(name)}>
+        {lessons.map((lesson) => (
+          <li key={lesson.name}>
+            <a href={lessonHref(lesson.name)}>
               <strong>
-                {title} {readDraft(name) !== undefined && <Badge tone="accent">Edited</Badge>}
+                {lesson.title} <Status lesson={lesson} />
               </strong>
-              <Markdown text={splitLead(question)[0]} />
+              <Markdown text={splitLead(lesson.question)[0]} />
             </a>
           </li>
         ))}

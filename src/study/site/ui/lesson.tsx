@@ -12,6 +12,7 @@ import { Grade } from './grade.js'
 import { Markdown, splitLead } from './markdown.js'
 import { Player } from './player.js'
 import { Session } from './session.js'
+import { otherTabs } from './storage.js'
 
 const layouts = { both: 'Both', code: 'Code', run: 'Run' }
 const layoutTitles: Readonly<Record<string, string>> = {
@@ -49,6 +50,7 @@ export function LessonPage({ lesson, next, params }: { lesson: SiteLesson; next:
     void session.open()
     return () => session.stop()
   }, [session])
+  useLayoutEffect(() => otherTabs.subscribe(() => session.followOtherTabs()), [session])
   return (
     <>
       <div class="lesson-head" data-fills-window={fillsWindow}>

@@ -7,8 +7,9 @@ import { shownTest } from '../../labs/score.js'
 import type { ChoiceView, ModelRun } from '../../user-actors/model/protocol.js'
 import type { LabOutline, SiteLesson } from '../protocol.js'
 import type { Position, Request, Results } from '../worker/protocol.js'
-import { readDraft, saveDraft } from './drafts.js'
+import { discardDraft, readDraft, saveDraft } from './drafts.js'
 import { packCode, unpackCode } from './link-code.js'
+import { type Result, readResults, saveResults } from './progress.js'
 import { Sandbox } from './sandbox.js'
 
 export type Version = 'lesson' | 'edited' | 'fix' | 'link'
@@ -33,11 +34,10 @@ export interface State {
   readonly isGiven?: boolean
   readonly busy?: Request['type'] | undefined
   readonly checkedRuns?: number
-  readonly check?: { readonly code: string; readonly result: TestResult } | undefined
+  /** The result of a lesson's check, or the results of a lab's tests so far. */
+  readonly checked?: { readonly code: string; readonly results: readonly TestResult[] } | undefined
   /** The index of the lab's test that `run` belongs to. */
   readonly test: number
-  /** The results of a lab's tests so far. */
-  readonly grade?: { readonly code: string; readonly results: readonly TestResult[] } | undefined
   readonly error?: string | undefined
   readonly warning?: string | undefined
 }
@@ -67,6 +67,12 @@ export class Session {
   get code(): string {
     const { version, draft, linkCode } = this.state.value
     return { lesson: this.lesson.code, edited: draft, fix: this.lesson.fixedCode, link: linkCode }[version] ?? ''
+  }
+
+  /** The results of the code that is shown, from this visit or an earlier one. */
+  get results(): readonly Result[] {
+    const { checked } = this.state.value
+    return checked?.code === this.code ? checked.results : readResults(this.lesson, this.code)
   }
 
   get awaitsConsent(): boolean {
@@ -111,16 +117,28 @@ export class Session {
   }
 
   edit(draft: string): void {
-    const isSaved = saveDraft(this.lesson.name, draft)
+    saveDraft(this.lesson.name, draft, this.state.value.draft)
     const wasEdited = this.state.value.version === 'edited'
-    this.#set({ draft, version: 'edited', warning: isSaved ? undefined : "The browser's storage is full. Download your edit to keep it." })
+    this.#set({ draft, version: 'edited', warning: undefined })
     if (!wasEdited) this.#writeAddress()
   }
 
   discardDraft(): Promise<void> {
-    saveDraft(this.lesson.name, undefined)
-    this.#set({ draft: undefined })
-    return this.show('lesson')
+    discardDraft(this.lesson.name, this.state.value.draft)
+    const draft = readDraft(this.lesson.name)
+    this.#set({ draft })
+    return this.show(draft === undefined ? 'lesson' : 'edited')
+  }
+
+  /** Takes over the draft as another tab has left it, so that typing here continues that work. */
+  followOtherTabs(): void {
+    const { version: shown, draft: before } = this.state.value
+    const draft = readDraft(this.lesson.name)
+    const showedLatest = shown === (before === undefined ? 'lesson' : 'edited')
+    const latest = draft === undefined ? 'lesson' : 'edited'
+    const version = showedLatest ? latest : shown
+    this.#set({ draft, version })
+    if (version !== shown) this.#writeAddress()
   }
 
   show(version: Version): Promise<void> {
@@ -188,27 +206,28 @@ export class Session {
 
   /** Shows a lab's test: the violation in its failing run if the grader found one, and otherwise its start. */
   async showTest(test: number): Promise<void> {
-    const { grade } = this.state.value
-    const failing = grade?.code === this.code ? grade.results[test]?.counterexample : undefined
+    const { counterexample, replay } = this.results[test] ?? {}
     this.stop()
     this.#set({ test, run: undefined, runCode: undefined, path: [], failure: undefined })
-    if (failing) await this.#showAt(failing.explanation?.step, failing, this.code, true)
+    if (counterexample) await this.#showAt(counterexample.explanation?.step, counterexample, this.code, true)
+    else if (replay) await this.#play({ seed: replay.seed, schedule: replay.schedule, complete: true }, true, replay.step)
     else await this.restart()
   }
 
   async check(): Promise<void> {
     if (this.lesson.lab) return this.#grade(this.lesson.lab)
     const { code } = this
+    const { version } = this.state.value
     const failure = this.#lastFailure
     const schedules = [failure?.run.schedule, this.lesson.schedule].flatMap((schedule) => schedule || [])
-    this.#set({ check: undefined, checkedRuns: 0 })
+    this.#set({ checked: { code, results: [] }, checkedRuns: 0 })
     const searched = await this.#request({ type: 'check', code, schedules })
     if (!searched) return
     // The search tries these schedules with seed 1, so it can miss a failure that the student found with another.
     const isMissed = searched.outcome !== 'failed' && failure?.code === code
     const summary = 'The search did not find it, but you did.'
     const result: TestResult = isMissed ? { outcome: 'failed', summary, counterexample: failure.run } : searched
-    this.#set({ check: { code, result } })
+    this.#finishCheck(version, code, [result])
     if (result.counterexample) this.#showRun(result.counterexample, code, !isMissed)
     else if (code === this.code && !this.canMove) await this.replay()
   }
@@ -239,17 +258,24 @@ export class Session {
 
   async #grade(lab: LabOutline): Promise<void> {
     const { code } = this
+    const { version } = this.state.value
     let results: readonly TestResult[] = []
     for (const index of lab.tests.keys()) {
-      this.#set({ grade: { code, results }, checkedRuns: 0 })
+      this.#set({ checked: { code, results }, checkedRuns: 0 })
       // As on the command line, each test starts in a new worker.
       this.#sandbox.stop()
       const result = await this.#request({ type: 'check', code, test: { lab, index }, schedules: [] })
       if (!result) return
       results = [...results, result]
     }
-    this.#set({ grade: { code, results } })
+    this.#finishCheck(version, code, results)
     if (code === this.code) await this.showTest(Math.max(0, shownTest(results)))
+  }
+
+  #finishCheck(version: Version, code: string, results: readonly TestResult[]): void {
+    // The answer's fix and a link's code are not the student's work.
+    if (version === 'lesson' || version === 'edited') saveResults(this.lesson, code, results)
+    this.#set({ checked: { code, results } })
   }
 
   #set(changes: Partial<State>): void {
