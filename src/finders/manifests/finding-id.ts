@@ -18,6 +18,7 @@ const rulesWithCauses: readonly ManifestRule[] = [
   'helm-failed',
   'refused',
   'upgrade-refused',
+  'duplicate-key',
   'never-ready',
   'broken-link',
   'webhook-lockout',

@@ -66,15 +66,15 @@ export interface Release {
   readonly unvalidated: readonly KubeObject[]
 }
 
-/** What is wrong with the links of one object. */
-export interface BrokenLink extends Pick<Sighting, 'rule' | 'message' | 'remedy' | 'field' | 'isNote'> {
+/** A problem that shows in the manifests without a run, such as a broken link. */
+export interface InputProblem extends Pick<Sighting, 'rule' | 'message' | 'remedy' | 'field' | 'isNote'> {
   readonly object: KubeObject
   /** See Problem.cause. */
   readonly cause: unknown
 }
 
 export interface BrokenLinks {
-  readonly found: readonly BrokenLink[]
+  readonly found: readonly InputProblem[]
   /** The objects whose links could not be followed. */
   readonly unread: readonly { readonly object: KubeObject; readonly problem: string }[]
 }
@@ -82,6 +82,8 @@ export interface BrokenLinks {
 export interface RehearsalSpec {
   /** The broken links of the last release. They are the same in each run. */
   readonly links?: BrokenLinks
+  /** The keys that the manifests of the last release have twice. */
+  readonly duplicateKeys?: readonly InputProblem[]
   /** Turns off the optimizations that skip work, so that tests can show that they do not change the result. */
   readonly takesNoShortcuts?: boolean
   readonly kubernetesVersion: string | undefined

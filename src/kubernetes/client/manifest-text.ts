@@ -1,4 +1,5 @@
 /** Parses manifests in YAML or JSON, and finds the line of any field. It also runs in a browser. */
+import type { DuplicateKey } from '../api/codec/duplicate-keys.js'
 import { eachDocument, type LocatedDocument, YamlError, YamlLimitError } from '../api/codec/yaml.js'
 import type { KubeObject } from '../api/meta/object.js'
 import { invalidManifest, OversizedManifestError, objectsOf } from './manifest-objects.js'
@@ -24,6 +25,8 @@ export interface Manifest {
   readonly object: KubeObject
   /** Set for the output of `helm template`, which may not have known the cluster's API versions. */
   readonly helm?: 'output'
+  /** The keys that its text has twice. `object` has the last value of each. */
+  readonly duplicateKeys?: readonly DuplicateKey[] | undefined
   /** Where the field is written, or else its nearest parent. */
   locate(field: FieldPath): SourceLocation
 }
@@ -48,17 +51,30 @@ export function parseManifestText(text: string, file: string, options: TextOptio
     documents.push(document)
     const found = objectsOf(document.value, `document ${index + 1} of ${origin}`)
     counter?.add(found.map(({ object }) => object))
-    for (const { object, path } of found) {
+    const duplicates = duplicatesByObject(document, found)
+    for (const [i, { object, path }] of found.entries()) {
       const locate = (field: FieldPath): SourceLocation => {
         templates ??= isSaved ? [] : templatesOf(text, documents)
         const template = templates[index]
         const line = document.lineOf([...path, ...field])
         return template ? { file: template, line, renderedBy: 'helm' } : { file, line }
       }
-      manifests.push({ object, ...(isHelms && { helm: 'output' as const }), locate })
+      manifests.push({ object, ...(isHelms && { helm: 'output' as const }), duplicateKeys: duplicates.get(i), locate })
     }
   }
   return manifests
+}
+
+/** By the object's index, with paths that start at the object. A duplicate key of a List itself goes to its first object. */
+function duplicatesByObject({ duplicateKeys }: LocatedDocument, objects: readonly { readonly path: FieldPath }[]): Map<number, DuplicateKey[]> {
+  const byObject = new Map<number, DuplicateKey[]>()
+  for (const key of duplicateKeys) {
+    const owner = objects.findIndex(({ path }) => path.every((step, i) => step === key.path[i]))
+    const path = key.path.slice(objects[owner]?.path.length ?? 0)
+    const index = Math.max(0, owner)
+    byObject.set(index, [...(byObject.get(index) ?? []), { ...key, path }])
+  }
+  return byObject
 }
 
 function* documentsOf(text: string, origin: string): Generator<LocatedDocument, void> {

@@ -17,7 +17,7 @@ import { describeLink, isReportable, linksFrom, typeOf, viewOf } from '../../../
 import { stablePath } from '../finding-id.js'
 import { extendsServer, identityOf, isDefinition, isKind, referenceOf, valueAt } from '../objects.js'
 import { isRehearsed, stubOf } from '../references.js'
-import type { BrokenLink, BrokenLinks, NodeModel } from '../rehearsal-spec.js'
+import type { BrokenLinks, InputProblem, NodeModel } from '../rehearsal-spec.js'
 import { contradictionOf, type Evidence, unusedAlternative } from './contradictions.js'
 import { asWritten, type Entry, isExported } from './entries.js'
 import { existsAlready } from './gitops.js'
@@ -41,7 +41,7 @@ export async function findBrokenLinks({ before, after, nodes }: LinkedInput): Pr
     isExport: after.some(({ manifest }) => isExported(manifest.object)),
     ownNames: new Set(),
   }
-  const found: BrokenLink[] = []
+  const found: InputProblem[] = []
   const unread: BrokenLinks['unread'][number][] = []
   for (const [i, object] of objects.entries()) {
     // This object belongs to another GitOps application, which is checked separately.
@@ -60,7 +60,7 @@ const nameIn = (object: KubeObject): ObjectName => ({ ...referenceOf(object), ..
 const noObjects = viewOf([])
 
 /** Returns the entry's object as it was written. Entries give every object a default namespace, so a cluster-scoped one loses it here. */
-function withOwnScope(entry: Entry): KubeObject {
+export function withOwnScope(entry: Entry): KubeObject {
   const object = asWritten(entry)
   if (!isClusterScoped(noObjects, typeOf(object)) && !extendsServer(object) && !isDefinition(object)) return object
   const { namespace: _, ...metadata } = object.metadata
@@ -149,7 +149,7 @@ function causeOf({ source, path, value, wanted, fault }: ResolvedLink, { objects
   return [stablePath(written, place.path), target]
 }
 
-function judge(link: ResolvedLink, evidence: Evidence): BrokenLink[] {
+function judge(link: ResolvedLink, evidence: Evidence): InputProblem[] {
   if (!isReportable(link) || (link.effect === 'blocks' && isRehearsed(link.link))) return []
   const verdict = verdictOn(link, evidence)
   if (!verdict) return []

@@ -24,6 +24,7 @@ import type { ManifestCheckOptions, SourceLocation } from '../types.js'
 import { assumedNodes } from './assumed-nodes.js'
 import { type Assumption, Assumptions } from './assumptions.js'
 import { findBrokenLinks } from './broken-links.js'
+import { findDuplicateKeys } from './duplicate-keys.js'
 import { affectsPods, type Entry, entriesOf, isExported } from './entries.js'
 import { type CheckInput, existsAlready } from './gitops.js'
 import { ownNode } from './own-nodes.js'
@@ -72,7 +73,8 @@ export async function prepare(input: CheckInput, options: ManifestCheckOptions):
   const plans = planReleases({ ...input, first, second, recording, prunes: input.prunes, namespace }, assumed)
   const { before, after } = plans
   const everything = objectsOf([...new Set([...before, ...after])]).filter(affectsPods)
-  const own = given.filter(isNode).map(({ manifest }) => ownNode(manifest, assumed))
+  const nodeEntries = given.filter(isNode)
+  const own = nodeEntries.map(({ manifest }) => ownNode(manifest, assumed))
   const podsOf = podCounter(everything, own.length || 3)
   const pods = Math.max(podsIn(objectsOf(before), podsOf), podsIn(objectsOf(after), podsOf))
   checkSize('pods', pods)
@@ -99,6 +101,7 @@ export async function prepare(input: CheckInput, options: ManifestCheckOptions):
     apis,
     nodes,
     links: await findBrokenLinks({ before, after, nodes }),
+    duplicateKeys: findDuplicateKeys([...after, ...nodeEntries], deployers === 'resolved'),
     hasOwnNodes: own.length > 0,
     ...releases,
     liveReplicas: objectsOf(exported)
@@ -111,7 +114,7 @@ export async function prepare(input: CheckInput, options: ManifestCheckOptions):
   }
   const laterSpec = { ...spec, later, nodes: laterNodes, longestWaitMs: longestWaitMsOf(withLater) }
   const skipped = [...gapsIn(recording), ...warnings]
-  return { spec, laterSpec, skipped, after, locate: (sighting) => locate(sighting, plans), pods, assumed: assumed.all }
+  return { spec, laterSpec, skipped, after, locate: (sighting) => locate(sighting, plans, nodeEntries), pods, assumed: assumed.all }
 }
 
 function gapsIn(recording: CheckInput['recording']): string[] {
@@ -133,10 +136,11 @@ function namesAddress(object: KubeObject): boolean {
 function locate(
   { object: { kind, ...metadata }, field, isOld, step }: Sighting,
   { recording, before, after, namespace }: Plans,
+  nodes: readonly Entry[],
 ): SourceLocation {
   const ofStep = laterSteps.filter((one) => one === step).map((one) => recording?.later[one])
   const recordings = [...ofStep, ...(isOld ? [] : [recording?.upgrade]), recording?.install]
-  const entries = isOld ? before : [...after, ...before]
+  const entries = isOld ? before : [...after, ...before, ...nodes]
   const matches = ({ object }: { readonly object: KubeObject }): boolean => isManifestOf(object, { kind, metadata }, namespace)
   const manifest = recordings.flatMap((one) => one?.rendered ?? []).find(matches) ?? entries.find(matches)?.manifest
   return manifest?.locate(field) ?? { file: 'the cluster' }

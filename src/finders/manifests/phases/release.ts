@@ -60,6 +60,7 @@ export async function upgrade(run: Rehearsal): Promise<void> {
 async function checkLastRelease(run: Rehearsal): Promise<void> {
   await checkAutoscalers(run)
   reportBrokenLinks(run)
+  for (const problem of run.spec.duplicateKeys ?? []) run.ledger.add({ ...problem, workloads: [] })
 }
 
 /**

@@ -12,6 +12,7 @@ const titles: Readonly<Record<ManifestRule, string>> = {
   'helm-failed': 'Helm fails',
   refused: 'The API server refuses an object',
   'upgrade-refused': 'The API server refuses a change to an object',
+  'duplicate-key': 'A manifest has a key twice',
   'never-ready': 'A workload never becomes ready',
   'broken-link': 'A reference leads nowhere, or a request is blocked',
   'webhook-lockout': 'An admission webhook refuses its own pods',

@@ -7,6 +7,7 @@ export const manifestRules = [
   'helm-failed',
   'refused',
   'upgrade-refused',
+  'duplicate-key',
   'never-ready',
   'broken-link',
   'webhook-lockout',

@@ -3,6 +3,7 @@
 import { type Alias, type Document, isAlias, isMap, isScalar, isSeq, type Node, type Scalar, visit, type YAMLMap } from 'yaml'
 import { bytesOfBase64 } from '../../../base/bytes.js'
 import { put } from '../../../base/records.js'
+import { type DuplicateKey, duplicateKeysMax } from './duplicate-keys.js'
 import { wholeNumber } from './json-text.js'
 import type { Outline } from './outline.js'
 import { depthMax, expansionBytesMax, nodeBytes, tooDeep, tooManyAliases } from './yaml-limits.js'
@@ -15,6 +16,13 @@ const offsetOf = (node: unknown): number => (node as Node | null)?.range?.[0] ??
 /** go-yaml's limit on the share of nodes that come from aliases: 99% up to 400,000 nodes, falling to 10% at 4 million. */
 const aliasShareMax = (nodes: number): number => 0.99 - 0.89 * Math.min(1, Math.max(0, (nodes - 400_000) / 3_600_000))
 
+interface ReadDocument {
+  readonly value: unknown
+  /** Describes each key that a mapping has twice, in go-yaml's words. The last one wins. */
+  readonly repeated: readonly string[]
+  readonly duplicateKeys: readonly DuplicateKey[]
+}
+
 /** Converts the documents of one text. */
 export class ValueReader {
   readonly #source: YamlSource
@@ -22,6 +30,9 @@ export class ValueReader {
   #targets = new Map<Alias, Node>()
   readonly #expanding = new Set<Alias>()
   #repeated: string[] = []
+  #duplicateKeys: DuplicateKey[] = []
+  /** The path of the value that is being read. */
+  #path: (string | number)[] = []
   #nodes = 0
   #aliasedNodes = 0
 
@@ -29,13 +40,15 @@ export class ValueReader {
     this.#source = source
   }
 
-  /** `repeated` describes each key that a mapping has twice. The last one wins. Throws YamlError. */
-  read(document: Document.Parsed): { readonly value: unknown; readonly repeated: readonly string[] } {
+  /** Throws YamlError. */
+  read(document: Document.Parsed): ReadDocument {
     this.#targets = aliasTargets(document)
     this.#repeated = []
+    this.#duplicateKeys = []
+    this.#path = []
     this.#nodes = 1
     this.#aliasedNodes = 0
-    return { value: this.#value(document.contents, 0), repeated: this.#repeated }
+    return { value: this.#value(document.contents, 0), repeated: this.#repeated, duplicateKeys: this.#duplicateKeys }
   }
 
   /** For a document that read() accepts under kubectl's rules. A field that comes from an alias is located at its anchor. */
@@ -82,13 +95,20 @@ export class ValueReader {
   #value(given: unknown, depth: number): unknown {
     return this.#follow(given, depth, (node) => {
       if (isMap(node)) return this.#map(node, depth)
-      if (isSeq(node)) return node.items.map((item) => this.#value(item, depth + 1))
+      if (isSeq(node)) return node.items.map((item, i) => this.#member(i, item, depth + 1))
       const value = isScalar(node) ? this.#scalar(node) : null
       if (typeof value !== 'number') return typeof value === 'bigint' ? wholeNumber(value) : value
       if (!Number.isFinite(value))
         throw this.#source.error(offsetOf(node), `unsupported value: JSON has no ${value}; quote it if it is text`)
       return value + 0
     })
+  }
+
+  #member(key: string | number, node: unknown, depth: number): unknown {
+    this.#path.push(key)
+    const value = this.#value(node, depth)
+    this.#path.pop()
+    return value
   }
 
   #map(node: YAMLMap, depth: number): Record<string, unknown> {
@@ -101,10 +121,13 @@ export class ValueReader {
         continue
       }
       const name = this.#follow(key, depth, (target) => this.#key(target, offsetOf(key)))
-      if (seen.has(name) && this.#expanding.size === 0)
-        this.#repeated.push(`line ${this.#source.lineOf(offsetOf(key))}: key "${name}" already set in map`)
+      const isDuplicate = seen.has(name) && this.#expanding.size === 0
+      if (isDuplicate) this.#repeated.push(`line ${this.#source.lineOf(offsetOf(key))}: key "${name}" already set in map`)
       seen.add(name)
-      put(object, name, this.#value(value, depth + 1))
+      const member = this.#member(name, value, depth + 1)
+      if (isDuplicate && this.#duplicateKeys.length < duplicateKeysMax)
+        this.#duplicateKeys.push({ path: [...this.#path, name], earlier: object[name], later: member })
+      put(object, name, member)
     }
     return object
   }

@@ -1,5 +1,6 @@
 /** Parses YAML into JSON values as kubectl does, which uses sigs.k8s.io/yaml over go-yaml v2. yaml-text.ts has the writer. */
 import { type Document, visit } from 'yaml'
+import { type DuplicateKey, duplicateKeysIn } from './duplicate-keys.js'
 import { exact } from './exact-json.js'
 import { JsonSyntaxError, parseJsonStream } from './json-text.js'
 import { jsonOutline, type Outline, offsetIn } from './outline.js'
@@ -17,6 +18,7 @@ export interface YamlDocument {
 }
 
 export interface LocatedDocument extends YamlDocument {
+  readonly duplicateKeys: readonly DuplicateKey[]
   /** The line of a field, or else of its nearest parent, counted from 1. */
   lineOf(path: readonly (string | number)[]): number
 }
@@ -71,6 +73,7 @@ function readJson(text: string): LocatedDocument[] | YamlError {
         {
           value: exact(value),
           strict: keys,
+          duplicateKeys: duplicateKeysIn({ value, repeated }),
           lineOf: (path) => source.lineOf(offsetIn((outline ??= jsonOutline(source.text)), [i, ...path])),
         },
       ]
@@ -109,11 +112,11 @@ function locator(source: YamlSource, start: number, valueAt: number, end: number
   }
 }
 
-function read(document: Document.Parsed, source: YamlSource, values: ValueReader): YamlDocument {
+function read(document: Document.Parsed, source: YamlSource, values: ValueReader): Omit<LocatedDocument, 'lineOf'> {
   const [error] = document.errors
   if (error) throw source.error(error.pos[0], goYamlMessage(error.message))
-  const { value, repeated } = values.read(document)
-  return { value, strict: repeated.length ? [`yaml: unmarshal errors:\n${repeated.map((line) => `  ${line}`).join('\n')}`] : [] }
+  const { value, repeated, duplicateKeys } = values.read(document)
+  return { value, duplicateKeys, strict: repeated.length ? [`yaml: unmarshal errors:\n${repeated.map((line) => `  ${line}`).join('\n')}`] : [] }
 }
 
 const nonBreakingSpace = 'a non-breaking space (U+00A0)'

@@ -34,6 +34,7 @@ function inChart(chart: string, manifest: Manifest, text: string, linesBefore = 
   return {
     object: { ...manifest.object },
     helm: 'output',
+    duplicateKeys: manifest.duplicateKeys,
     locate(field) {
       const { file, line = 1, renderedBy } = manifest.locate(field)
       const shown = templateFile(chart, renderedBy ? file : chart)
