@@ -2,6 +2,7 @@
 import { CodedError } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
 import { saveTrace, traceFormatOf } from '../../kernel/trace/drivers/save.js'
+import { blockedHint } from '../../study/blocked-code.js'
 import { counterexampleLines } from '../../study/counterexample-lines.js'
 import { type CheckRequest, checkFile, type SearchProgress } from '../../study/drivers/grader.js'
 import type { Counterexample } from '../../study/labs/grade.js'
@@ -59,9 +60,9 @@ const lineSeconds = { first: 5, every: 15 }
 function progressView(stream: NodeJS.WriteStream, isExhaustive: boolean): { show(progress: SearchProgress): void; clear(): void } {
   const eraseLine = '\r\x1b[2K'
   return {
-    show({ seconds, runs, hasFailed }) {
+    show({ seconds, runs, hasFailed, blockedSeconds }) {
       const ofRuns = hasFailed ? `run ${runs + 1} failed; shrinking it` : `checking run ${runs + 1}, no failure so far`
-      const line = `${seconds} s: ${isExhaustive ? 'visiting states' : ofRuns}`
+      const line = blockedHint(blockedSeconds) ?? `${seconds} s: ${isExhaustive ? 'visiting states' : ofRuns}`
       if (stream.isTTY) stream.write(eraseLine + line)
       else if (seconds % lineSeconds.every === lineSeconds.first) stream.write(`${line}\n`)
     },

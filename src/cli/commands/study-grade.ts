@@ -3,6 +3,7 @@ import { CodedError } from '../../base/errors.js'
 import type { Outcome } from '../../base/obligations.js'
 import { shellOf } from '../../base/shell.js'
 import { saveTrace, traceFormatOf } from '../../kernel/trace/drivers/save.js'
+import { blockedHint } from '../../study/blocked-code.js'
 import { counterexampleLines } from '../../study/counterexample-lines.js'
 import { accessOf } from '../../study/drivers/confinement.js'
 import { type GradeListener, type GradeRequest, gradeFile, gradeTest, labOfSolution, readLab } from '../../study/drivers/grading.js'
@@ -128,9 +129,10 @@ function withReplay<T extends NamedResult>({ file, lab }: GradeRequest, test: T)
 function progressLines(tests: number): GradeListener {
   let done = 0
   return {
-    onProgress(test, { seconds, runs, hasFailed }) {
-      if (seconds % progressSeconds === 0)
-        process.stderr.write(`      ${test}: ${hasFailed ? 'shrinking a failure' : `${runs} runs`} after ${seconds} s\n`)
+    onProgress(test, { seconds, runs, hasFailed, blockedSeconds }) {
+      if (seconds % progressSeconds !== 0) return
+      const searching = `${hasFailed ? 'shrinking a failure' : `${runs} runs`} after ${seconds} s`
+      process.stderr.write(`      ${test}: ${blockedHint(blockedSeconds) ?? searching}\n`)
     },
     onResult: (test, { outcome }) => void process.stderr.write(`[${++done}/${tests}] ${test}: ${outcome}\n`),
   }

@@ -5,6 +5,7 @@
 import { Worker } from 'node:worker_threads'
 import { fromWire, messageOf, type WireError } from '../../base/errors.js'
 import { pnpFlags } from '../../base/node-flags.js'
+import { blockedSeconds, blockedSummary } from '../blocked-code.js'
 import type { Checked, Traced } from '../labs/grade.js'
 import type { LabSummary } from '../labs/lab-file.js'
 
@@ -26,6 +27,8 @@ export interface SearchProgress {
   /** The runs that have ended without a failure. */
   readonly runs: number
   readonly hasFailed: boolean
+  /** How long the job has taken no turn of the event loop. */
+  readonly blockedSeconds: number
 }
 
 export interface Job extends CheckRequest {
@@ -57,8 +60,6 @@ export interface Counts {
 /** The counts are in shared memory. */
 export type ThreadData = { readonly job: Job } & Readonly<Record<keyof Counts, Int32Array>>
 
-/** How long one turn, or loading the module, may take. */
-const blockedSecondsMax = 20
 export const heapMiBMax = 1_024
 /** An exhaustive search keeps every state that it has visited. */
 const exhaustiveHeapMiBMax = 4_096
@@ -86,8 +87,8 @@ export function watchJob(
     const { turns, runs, failures } = read()
     blocked = turns === seen ? blocked + 1 : 0
     seen = turns
-    if (blocked >= blockedSecondsMax) end(failedJob(`The code blocked for ${blockedSecondsMax} s. Does it have an endless loop?`))
-    const progress = { seconds: ++seconds, runs, hasFailed: failures > 0 }
+    if (blocked >= blockedSeconds.max) end(failedJob(blockedSummary))
+    const progress = { seconds: ++seconds, runs, hasFailed: failures > 0, blockedSeconds: blocked }
     onProgress?.(progress)
     if (job.timeoutMs && seconds * 1_000 >= job.timeoutMs)
       end({
@@ -116,9 +117,9 @@ export const inThread: JobRunner = (job, onProgress) => {
     watchdog = watchJob(job, read, resolve, onProgress)
     worker.on('message', (result: JobResult) => (result.error ? reject(fromWire(result.error)) : resolve(result)))
     worker.on('error', (error: NodeJS.ErrnoException) => {
-      if (isExhaustive && error.code === 'ERR_WORKER_OUT_OF_MEMORY')
-        resolve({ checked: { outcome: 'inconclusive', summary: 'The search ran out of memory. Lower --states or --depth.' } })
-      else resolve(failedJob(`The code ended its thread: ${messageOf(error)}`))
+      if (error.code !== 'ERR_WORKER_OUT_OF_MEMORY') resolve(failedJob(`The code ended its thread: ${messageOf(error)}`))
+      else if (isExhaustive) resolve({ checked: { outcome: 'inconclusive', summary: 'The search ran out of memory. Lower --states or --depth.' } })
+      else resolve(failedJob(`The code used more than ${heapMiBMax} MiB of memory. Does it have an endless loop?`))
     })
     worker.on('exit', () => resolve(failedJob('The code ended its thread. Does it call process.exit()?')))
   }).finally(() => {

@@ -1,6 +1,7 @@
 /** The lesson's code, the student's edit of it, and the Check button with its result. */
 import { useState } from 'preact/hooks'
 import { Dialog, Notice } from '../../dashboard/ui/components/basics.js'
+import { blockedHint } from '../../blocked-code.js'
 import { download } from './download.js'
 import { whyUnsaved } from './drafts.js'
 import { Editor } from './editor.js'
@@ -18,8 +19,9 @@ const unsavedNotices = {
 }
 
 export function CodeCard({ session }: Props) {
-  const { busy, error } = session.state.value
+  const { busy, progress, error } = session.state.value
   const { name, lab } = session.lesson
+  const loopHint = busy && blockedHint(progress?.blockedSeconds ?? 0)
   const unsaved = whyUnsaved(name)
   return (
     <section class="card code" aria-label="Code">
@@ -44,6 +46,7 @@ export function CodeCard({ session }: Props) {
         onSubmit={() => session.check()}
       />
       {unsaved && <Notice tone="warn">{unsavedNotices[unsaved]}</Notice>}
+      {loopHint && <Notice tone="warn">{loopHint}</Notice>}
       {error ? <Notice>{error}</Notice> : !lab && <CheckOutcome session={session} />}
       <Footer session={session} />
     </section>
@@ -72,8 +75,8 @@ function Versions({ session }: Props) {
 }
 
 function CheckOutcome({ session }: Props) {
-  const { busy, checkedRuns = 0 } = session.state.value
-  if (busy === 'check') return <div class="notice accent">Checking… {checkedRuns.toLocaleString('en')} runs so far</div>
+  const { busy, progress } = session.state.value
+  if (busy === 'check') return <div class="notice accent">Checking… {(progress?.runs ?? 0).toLocaleString('en')} runs so far</div>
   const [result] = session.results
   if (!result) return null
   const { outcome, summary } = result

@@ -15,7 +15,7 @@ interface Props {
 }
 
 export function Grade({ lab, session, onChoose }: Props & { onChoose(test: number): void }) {
-  const { busy, checked, test: shown, checkedRuns = 0 } = session.state.value
+  const { busy, checked, test: shown, progress } = session.state.value
   const { tests } = lab
   const { results } = session
   const finished = checked?.results.length ?? 0
@@ -24,7 +24,7 @@ export function Grade({ lab, session, onChoose }: Props & { onChoose(test: numbe
   if (busy === 'check')
     return (
       <div class="notice accent">
-        Test {finished + 1} of {tests.length}: {tests[finished]?.name}… {checkedRuns} runs so far
+        Test {finished + 1} of {tests.length}: {tests[finished]?.name}… {progress?.runs ?? 0} runs so far
       </div>
     )
   // A score needs every test.

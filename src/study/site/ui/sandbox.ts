@@ -1,5 +1,6 @@
 /** Runs a lesson's code in a worker inside a sandboxed frame (sandbox.html). */
 import { CodedError } from '../../../base/errors.js'
+import { blockedSeconds, blockedSummary } from '../../blocked-code.js'
 import type { Request, Response, Results } from '../worker/protocol.js'
 
 const startTimeoutMs = 30_000
@@ -21,31 +22,54 @@ export function loadWorkerScript(): Promise<string> {
   return workerScript
 }
 
+export interface Progress {
+  readonly runs: number
+  /** How long the worker has been silent. */
+  readonly blockedSeconds: number
+}
+
 interface Pending {
   resolve(result: never): void
   reject(error: Error): void
-  onProgress(runs: number): void
+  onProgress(progress: Progress): void
+  progress: Progress
 }
 
 export class Sandbox {
   #running: { readonly key: string; readonly frame: HTMLIFrameElement; readonly port: MessagePort } | undefined
   #pending: Pending | undefined
+  #watchdog: ReturnType<typeof setInterval> | undefined
 
-  /** Stops the request before it, if that still runs. Rejects with 'Aborted' if it is stopped itself. */
-  request<R extends Request>(request: R, onProgress: (runs: number) => void): Promise<Results[R['type']]> {
+  /** Stops the request before it, if that still runs. Rejects with 'Aborted' if it is stopped itself, and with 'DeadlineExceeded' if the code blocks. */
+  request<R extends Request>(request: R, onProgress: Pending['onProgress']): Promise<Results[R['type']]> {
     const key = `${request.test?.index} ${request.code}`
     if (this.#pending || this.#running?.key !== key) this.stop()
     this.#running ??= this.#start(key)
     this.#running.port.postMessage(request)
-    return new Promise((resolve, reject) => (this.#pending = { resolve, reject, onProgress }))
+    return new Promise((resolve, reject) => (this.#pending = { resolve, reject, onProgress, progress: { runs: 0, blockedSeconds: 0 } }))
   }
 
   /** Removing the frame ends its worker, even in an endless loop. */
   stop(reason: Error = new CodedError('Aborted', 'Stopped')): void {
+    clearInterval(this.#watchdog)
     this.#running?.port.close()
     this.#running?.frame.remove()
     this.#pending?.reject(reason)
     this.#running = this.#pending = undefined
+  }
+
+  #report(progress: Progress): void {
+    if (!this.#pending) return
+    this.#pending.progress = progress
+    this.#pending.onProgress(progress)
+  }
+
+  /** It counts ticks and not time, so a laptop's sleep does not stop the code. */
+  #countSilentSecond(): void {
+    if (!this.#pending) return
+    const { runs, blockedSeconds: before } = this.#pending.progress
+    if (before >= blockedSeconds.max) this.stop(new CodedError('DeadlineExceeded', blockedSummary))
+    else this.#report({ runs, blockedSeconds: before + 1 })
   }
 
   #start(key: string) {
@@ -58,10 +82,14 @@ export class Sandbox {
       () => fail(new Error('The worker did not start. The server must allow this site to show sandbox.html in a frame.')),
       startTimeoutMs,
     )
-    status.port1.onmessage = ({ data }) => (data === null ? clearTimeout(noStart) : fail(new Error(String(data))))
+    const onStarted = (): void => {
+      clearTimeout(noStart)
+      if (this.#running?.frame === frame) this.#watchdog = setInterval(() => this.#countSilentSecond(), 1_000)
+    }
+    status.port1.onmessage = ({ data }) => (data === null ? onStarted() : fail(new Error(String(data))))
     requests.port1.onmessage = ({ data }: MessageEvent<Response>) => {
       if (data.type === 'error') return fail(new Error(String(data.message)))
-      if (data.type === 'progress') return this.#pending?.onProgress(data.runs)
+      if (data.type === 'progress') return this.#report({ runs: data.runs, blockedSeconds: 0 })
       this.#pending?.resolve(data.result as never)
       this.#pending = undefined
     }

@@ -10,7 +10,7 @@ import type { Position, Request, Results } from '../worker/protocol.js'
 import { discardDraft, readDraft, saveDraft } from './drafts.js'
 import { packCode, unpackCode } from './link-code.js'
 import { type Result, readResults, saveResults } from './progress.js'
-import { Sandbox } from './sandbox.js'
+import { type Progress, Sandbox } from './sandbox.js'
 
 export type Version = 'lesson' | 'edited' | 'fix' | 'link'
 
@@ -33,7 +33,8 @@ export interface State {
   /** The path came from a check, the answer or a shared link, and not from the student. */
   readonly isGiven?: boolean
   readonly busy?: Request['type'] | undefined
-  readonly checkedRuns?: number
+  /** Of the request that is under way. */
+  readonly progress?: Progress | undefined
   /** The result of a lesson's check, or the results of a lab's tests so far. */
   readonly checked?: { readonly code: string; readonly results: readonly TestResult[] } | undefined
   /** The index of the lab's test that `run` belongs to. */
@@ -220,7 +221,7 @@ export class Session {
     const { version } = this.state.value
     const failure = this.#lastFailure
     const schedules = [failure?.run.schedule, this.lesson.schedule].flatMap((schedule) => schedule || [])
-    this.#set({ checked: { code, results: [] }, checkedRuns: 0 })
+    this.#set({ checked: { code, results: [] } })
     const searched = await this.#request({ type: 'check', code, schedules })
     if (!searched) return
     // The search tries these schedules with seed 1, so it can miss a failure that the student found with another.
@@ -261,7 +262,7 @@ export class Session {
     const { version } = this.state.value
     let results: readonly TestResult[] = []
     for (const index of lab.tests.keys()) {
-      this.#set({ checked: { code, results }, checkedRuns: 0 })
+      this.#set({ checked: { code, results } })
       // As on the command line, each test starts in a new worker.
       this.#sandbox.stop()
       const result = await this.#request({ type: 'check', code, test: { lab, index }, schedules: [] })
@@ -340,9 +341,9 @@ export class Session {
   /** All code runs through here. Resolves with undefined if the request failed or was stopped. */
   async #request<R extends Request>(request: R): Promise<Results[R['type']] | undefined> {
     if (this.awaitsConsent) return undefined
-    this.#set({ busy: request.type, error: undefined, warning: undefined })
+    this.#set({ busy: request.type, progress: undefined, error: undefined, warning: undefined })
     try {
-      const result = await this.#sandbox.request(request, (checkedRuns) => this.#set({ checkedRuns }))
+      const result = await this.#sandbox.request(request, (progress) => this.#set({ progress }))
       this.#set({ busy: undefined })
       return result
     } catch (error) {

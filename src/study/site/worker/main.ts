@@ -22,15 +22,19 @@ function serve(port: MessagePort): void {
   // The page starts another worker for other code, or another test.
   let loaded: Promise<SystemDefinition> | undefined
   let reportedAt = 0
-  const onProgress = (runs: number): void => {
+  let runs = 0
+  const onProgress = (count: number): void => void (runs = count)
+  function reportingTurn(callback: () => void): void {
+    turn(callback)
     if (performance.now() - reportedAt < progressIntervalMs) return
     reportedAt = performance.now()
     send({ type: 'progress', runs })
   }
   async function handle(request: Request): Promise<Results[keyof Results]> {
+    runs = 0
     const { code, test } = request
     const load = () => loadModule(code)
-    const options = { turn, rejectionScope }
+    const options = { turn: reportingTurn, rejectionScope }
     if (test && request.type === 'check') return runTest(await testOf(code, test), load, { ...options, onProgress })
     const system = await (loaded ??= test ? systemOf(await testOf(code, test), load) : loadSystem(code))
     return request.type === 'play'

@@ -31,5 +31,6 @@ export interface Results {
 
 export type Response =
   | { readonly type: 'result'; readonly result: Results[keyof Results] }
+  // The page takes the lack of these for an endless loop.
   | { readonly type: 'progress'; readonly runs: number }
   | { readonly type: 'error'; readonly message: string }

@@ -70,6 +70,8 @@ const { signal } = new AbortController()
 
 /** More effects in one step mean a loop that never waits. */
 const effectsMax = 10_000
+/** The effects that such a loop could repeat until the memory is full. */
+const limitedEffects: readonly Effect['type'][] = ['send', 'store', 'timer', 'log']
 
 export class Process {
   /** Whether the last input read the clock. If not, its effects are the same at any time. */
@@ -152,7 +154,8 @@ export class Process {
 
   emit(effect: Effect): void {
     if (this.#exited) return
-    if (this.#effects.length >= effectsMax && effect.type === 'send') throw new RangeError(`More than ${effectsMax} effects in one step`)
+    if (this.#effects.length >= effectsMax && limitedEffects.includes(effect.type))
+      throw new RangeError(`More than ${effectsMax} messages, writes, timers and log lines in one step. Does a handler have an endless loop?`)
     this.#effects.push(effect)
     this.#exited = effect.type === 'exit' || effect.type === 'failed'
   }
