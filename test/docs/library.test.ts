@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { anchorOf } from '../site/anchors.js'
+import { anchorOf } from '../../src/study/site/anchors.js'
 import { mainTypesOn, types, typesOn, values } from './library/catalog.js'
 import { checker, fileOf, isOwn, root } from './library/declarations.js'
 import { markdownOfIndex, markdownOfPage, marker } from './library/markdown.js'

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import t from 'tap'
-import { anchorOf } from '../site/anchors.js'
+import { anchorOf } from '../../src/study/site/anchors.js'
 
 const root = resolve(import.meta.dirname, '../../..')
 const pagesIn = (folder, extension = '.md') =>

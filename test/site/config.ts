@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { renderMermaidSVG } from 'beautiful-mermaid'
 import type { MarkdownRenderer, UserConfig } from 'vitepress'
-import { anchorOf } from './anchors.js'
+import { anchorOf } from '../../src/study/site/anchors.js'
 import { pageOf, targetOf } from './pages.js'
 import { readSidebar } from './sidebar.js'
 

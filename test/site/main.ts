@@ -5,11 +5,12 @@
  *
  * DIR is dist/site by default, and must otherwise be new or empty. PATH is where the web server will serve the site.
  */
-import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { build } from 'vitepress'
+import { exportSite } from '../../src/study/site/drivers/export.js'
+import { readSite } from '../../src/study/site/drivers/files.js'
 import { brokenLinksIn } from './links.js'
 import { collectFiles } from './pages.js'
 
@@ -40,7 +41,7 @@ async function buildSite(out: string, base: string): Promise<string[]> {
   try {
     writeProject(project, base)
     await build(project)
-    execFileSync(process.execPath, [join(dist, 'src/cli/main.js'), 'study', 'export', join(built, 'study')])
+    await exportSite(join(built, 'study'), { ...(await readSite([])), manualUrl: '../docs/README.html' })
     const broken = brokenLinksIn(built, base)
     if (broken.length > 0) return broken
     if (out === defaultOut) rmSync(out, { recursive: true, force: true })

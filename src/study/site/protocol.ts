@@ -2,6 +2,10 @@
 import type { Lesson } from '../lesson-file.js'
 
 export const siteFile = 'lessons.json'
+export const manualFile = 'manual.json'
+
+/** The contents of `manualFile`: the text of each page and example, by its path in the package. */
+export type Manual = Readonly<Record<string, string>>
 
 export interface LabOutline {
   readonly name: string
@@ -23,6 +27,8 @@ export interface Site {
   readonly labs: readonly SiteLesson[]
   /** The page that describes what a lab's code can call, as Markdown. */
   readonly api: string
+  /** The address of the manual's own site, relative to this one. Without it, this site has `manualFile` and shows that. */
+  readonly manualUrl?: string
 }
 
 /** In the recommended order. */

@@ -1,5 +1,5 @@
 /** Lays out the pages of the library reference and their index. */
-import { anchorOf } from '../../site/anchors.js'
+import { anchorOf } from '../../../src/study/site/anchors.js'
 import { mainTypesOn, type NamedType, pageOf, types, typesOn, type Value, valuesOn } from './catalog.js'
 import type { Member } from './definitions.js'
 import { type Page, pages } from './pages.js'

@@ -5,8 +5,9 @@ import { join } from 'node:path'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { writeAtomically } from '../../../base/machine/atomic-write.js'
 import { makeDirectory } from '../../../base/machine/make-directory.js'
-import { type Site, siteFile } from '../protocol.js'
+import { manualFile, type Site, siteFile } from '../protocol.js'
 import { readAssets } from './files.js'
+import { readManual } from './manual.js'
 
 /** Lists the files of an export with their hashes, in the format of sha256sum. */
 const manifestFile = 'troupe-site.sha256'
@@ -59,6 +60,7 @@ async function writeSite(dir: string, files: ReadonlyMap<string, string>): Promi
 /** Returns the names of the files written. Throws 'NotEmpty' or 'FileUnusable'. */
 export async function exportSite(dir: string, site: Site): Promise<string[]> {
   const files = (await readAssets()).set(siteFile, JSON.stringify(site))
+  if (site.manualUrl === undefined) files.set(manualFile, JSON.stringify(await readManual()))
   await writeSite(dir, files).catch((error) => {
     throw error instanceof CodedError ? error : new CodedError('FileUnusable', `Cannot export to ${dir}: ${messageOf(error)}`)
   })

@@ -6,8 +6,9 @@ import { extname } from 'node:path'
 import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
 import { checkSource } from '../../dashboard/drivers/access.js'
 import { assetTypes } from '../../dashboard/drivers/assets.js'
-import { type Site, siteFile } from '../protocol.js'
+import { manualFile, type Site, siteFile } from '../protocol.js'
 import { readAssets } from './files.js'
+import { readManual } from './manual.js'
 
 /** A browser keeps edits by origin, so they are found again only on the same port. */
 export const usualPort = 7439
@@ -28,6 +29,7 @@ export async function serveSite(readSite: () => Promise<Site>, port?: number): P
     if (request.method !== 'GET' && request.method !== 'HEAD') return [405, 'text/plain', 'Only GET and HEAD are allowed']
     const name = request.url?.split('?')[0]?.slice(1) || 'index.html'
     if (name === siteFile) return [200, 'application/json', JSON.stringify(await readSite())]
+    if (name === manualFile) return [200, 'application/json', JSON.stringify(await readManual())]
     const asset = assets.get(name)
     return asset === undefined ? [404, 'text/plain', 'Not found'] : [200, assetTypes[extname(name)] ?? 'text/plain', asset]
   }

@@ -3,8 +3,11 @@
  * site are links.
  */
 import { lexer, type MarkedToken, type Token, type Tokens } from 'marked'
-import type { ComponentChildren } from 'preact'
-import { useMemo } from 'preact/hooks'
+import { type ComponentChildren, createContext } from 'preact'
+import { useContext, useMemo } from 'preact/hooks'
+
+/** Gives the address on this site for a relative link, if it has one. */
+export const RelativeLinks = createContext<(link: string) => string | undefined>(() => undefined)
 
 export function Markdown({ text }: { text: string }) {
   return useMemo(() => <div class="prose">{elements(lexer(text))}</div>, [text])
@@ -23,7 +26,6 @@ const withEntities = (text: string): string =>
 
 const wrappers = {
   paragraph: 'p',
-  heading: 'h3',
   blockquote: 'blockquote',
   strong: 'strong',
   em: 'em',
@@ -45,6 +47,8 @@ function element(token: MarkedToken): ComponentChildren {
       return <code>{token.text}</code>
     case 'code':
       return <pre>{token.text}</pre>
+    case 'heading':
+      return <h3 data-depth={token.depth}>{elements(token.tokens)}</h3>
     case 'br':
       return <br />
     case 'hr':
@@ -54,7 +58,7 @@ function element(token: MarkedToken): ComponentChildren {
     case 'table':
       return table(token)
     case 'link':
-      return link(token)
+      return <Link token={token} />
     case 'html':
     case 'checkbox':
       return token.raw
@@ -65,8 +69,10 @@ function element(token: MarkedToken): ComponentChildren {
   }
 }
 
-function link({ href, tokens }: Tokens.Link): ComponentChildren {
-  if (href.startsWith('#/')) return <a href={href}>{elements(tokens)}</a>
+function Link({ token: { href, tokens } }: { token: Tokens.Link }): ComponentChildren {
+  const resolve = useContext(RelativeLinks)
+  const onSite = href.startsWith('#/') ? href : resolve(href)
+  if (onSite) return <a href={onSite}>{elements(tokens)}</a>
   // A new tab keeps the lab's grade and run.
   const address = /^(\.\/|labs\/)?api\.md(#|$)/.test(href) ? '#/api' : href
   if (address === href && !/^https?:\/\//i.test(href)) return elements(tokens)

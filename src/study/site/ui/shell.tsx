@@ -1,6 +1,6 @@
 /**
  * The frame around the pages. The address is #/ for the lessons and labs, #/lesson?name=NAME for one of them,
- * #/api for the labs' reference, and #/TAB for the other tabs.
+ * #/api for the labs' reference, #/manual for the manual, and #/TAB for the other tabs.
  */
 import { useEffect, useErrorBoundary, useMemo, useState } from 'preact/hooks'
 import { messageOf } from '../../../base/errors.js'
@@ -8,10 +8,11 @@ import { Empty } from '../../dashboard/ui/components/basics.js'
 import { href, setParams, useRoute } from '../../dashboard/ui/lib/router.js'
 import { useStore } from '../../dashboard/ui/lib/store.js'
 import { theme, toggleTheme } from '../../dashboard/ui/lib/theme.js'
-import { pagesOf, type Site, siteFile } from '../protocol.js'
+import { type Manual, manualFile, pagesOf, type Site, siteFile } from '../protocol.js'
 import { CheckPage } from './check.js'
 import { LessonPage } from './lesson.js'
 import { LessonList } from './lesson-list.js'
+import { ManualPage } from './manual.js'
 import { Markdown } from './markdown.js'
 import { fetchFile, loadWorkerScript } from './sandbox.js'
 
@@ -24,6 +25,7 @@ const tabs = new Map([
 
 export function Shell() {
   const { view } = useRoute()
+  const loaded = useLoaded<Site>(async () => (await fetchFile(siteFile)).json())
   const themeLabel = `Switch to the ${useStore(theme) === 'dark' ? 'light' : 'dark'} theme`
   return (
     <>
@@ -32,7 +34,7 @@ export function Shell() {
           <img src="icon.svg" alt="" width="22" height="22" /> Troupe study
         </h1>
         <nav class="tabs" aria-label="Pages">
-          <a href={href('')} aria-current={!tabs.has(view)}>
+          <a href={href('')} aria-current={!tabs.has(view) && view !== 'manual'}>
             Lessons and labs
           </a>
           {[...tabs].map(([name, title]) => (
@@ -40,29 +42,45 @@ export function Shell() {
               {title}
             </a>
           ))}
+          {loaded.data && <ManualLink url={loaded.data.manualUrl} isCurrent={view === 'manual'} />}
         </nav>
         <button type="button" class="quiet" aria-label={themeLabel} title={themeLabel} onClick={toggleTheme}>
           <span class="theme-icon" />
         </button>
       </header>
       <main>
-        <Page key={view} view={view} />
+        <Page key={view} view={view} loaded={loaded} />
       </main>
     </>
   )
 }
 
-function Page({ view }: { view: string }) {
+/** Another site opens in a new tab, so that this one keeps its YAML and its cluster. */
+function ManualLink({ url, isCurrent }: { url: string | undefined; isCurrent: boolean }) {
+  return (
+    <a href={url ?? href('manual')} target={url && '_blank'} rel="noreferrer" aria-current={isCurrent}>
+      Manual
+    </a>
+  )
+}
+
+function Page({ view, loaded }: { view: string; loaded: Loaded<Site> }) {
   const [error, reset] = useErrorBoundary((thrown) => reportError(thrown))
   useEffect(reset, [useRoute()])
   if (error) return <Empty title="This page failed">{messageOf(error)}</Empty>
   if (view === 'check') return <CheckPage />
-  return view === 'cluster' || view === 'raft' || view === 'supervision' ? <Simulation view={view} /> : <Lessons />
+  if (view === 'manual') return <OwnManual />
+  return view === 'cluster' || view === 'raft' || view === 'supervision' ? <Simulation view={view} /> : <Lessons loaded={loaded} />
 }
 
-function Lessons() {
+function OwnManual() {
+  const { data: manual, error } = useLoaded<Manual>(async () => (await fetchFile(manualFile)).json())
+  if (error) return <Empty title="Cannot load the manual">{error.message}</Empty>
+  return manual ? <ManualPage manual={manual} /> : <div class="empty loading">Loading…</div>
+}
+
+function Lessons({ loaded: { data: site, error } }: { loaded: Loaded<Site> }) {
   const route = useRoute()
-  const { data: site, error } = useLoaded<Site>(async () => (await fetchFile(siteFile)).json())
   const pages = site ? pagesOf(site) : []
   const lesson = pages.find(({ name }) => route.view === 'lesson' && name === route.params['name'])
   useEffect(() => void loadWorkerScript(), [])
@@ -82,8 +100,13 @@ function Lessons() {
   return <LessonPage key={route} lesson={lesson} next={pages[pages.indexOf(lesson) + 1]} params={route.params} />
 }
 
-function useLoaded<T>(load: () => Promise<T>): { data?: T; error?: Error } {
-  const [result, setResult] = useState<{ data?: T; error?: Error }>({})
+interface Loaded<T> {
+  readonly data?: T
+  readonly error?: Error
+}
+
+function useLoaded<T>(load: () => Promise<T>): Loaded<T> {
+  const [result, setResult] = useState<Loaded<T>>({})
   useEffect(() => {
     load().then(
       (data) => setResult({ data }),
@@ -104,6 +127,6 @@ function Simulation({ view }: { view: keyof typeof import('./simulations.js') })
     setParams({ ...cleared, ...Object.fromEntries(next) }, { replace: true })
   }
   if (error) return <Empty title="Cannot load this page">{error.message}</Empty>
-  const Loaded = data?.[view]
-  return Loaded ? <Loaded params={params} setParams={replaceParams} /> : <div class="empty loading">Loading…</div>
+  const Shown = data?.[view]
+  return Shown ? <Shown params={params} setParams={replaceParams} /> : <div class="empty loading">Loading…</div>
 }
