@@ -97,6 +97,10 @@ t.test('the site of the manual works in Chromium', { skip: withoutChromium }, as
   await page.getByRole('button', { name: 'Summary', exact: true }).click()
   t.match(await page.getByRole('list', { name: 'Summary' }).textContent(), 'point of no return', 'a lesson runs')
 
+  const [manual] = await Promise.all([page.context().waitForEvent('page'), page.getByRole('link', { name: 'Manual', exact: true }).click()])
+  await manual.getByRole('heading', { name: 'The Troupe manual' }).waitFor()
+  t.equal(manual.url(), `${url}docs/README.html`, 'the study site links back to the manual')
+
   t.same(missing, [], 'every requested file exists')
   t.same(problems, [], 'no script fails, and nothing is loaded from another host')
 })

@@ -10,16 +10,21 @@ const executablePath = process.env.TROUPE_CHROMIUM ?? ['/usr/bin/chromium', '/us
 /** For tap's `skip`. */
 export const withoutChromium = executablePath ? false : 'Chromium is missing: apt-get install chromium, or set TROUPE_CHROMIUM'
 
-/** `problems` collects uncaught errors, policy violations and requests that leave the machine. Assert that it is empty. */
-export async function openPage(t) {
+function launchChromium() {
   const args = ['--disable-gpu', '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1']
-  const browser = await chromium.launch({ executablePath, args })
+  return chromium.launch({ executablePath, args })
+}
+
+/** `problems` collects uncaught errors, policy violations and requests that leave the machine. Assert that it is empty. */
+export async function openPage(t, launch = launchChromium) {
+  const browser = await launch()
   t.teardown(() => browser.close())
-  const page = await browser.newPage({ viewport: { width: 1440, height: 860 }, reducedMotion: 'reduce' })
+  const context = await browser.newContext({ viewport: { width: 1440, height: 860 }, reducedMotion: 'reduce' })
+  const page = await context.newPage()
   page.setDefaultTimeout(60_000)
   const problems: string[] = []
   page.on('pageerror', (error) => problems.push(error.stack ?? error.message))
-  page.on('console', (message) => /Content Security Policy/.test(message.text()) && problems.push(message.text()))
+  page.on('console', (message) => /Content.Security.Policy/.test(message.text()) && problems.push(message.text()))
   page.on('request', (request) => /^https?:\/\/(?!127\.0\.0\.1:)/.test(request.url()) && problems.push(request.url()))
   /** Writes NAME.png into $TROUPE_SCREENSHOTS, if that is set. */
   const screenshot = async (name: string) => {

@@ -1,12 +1,19 @@
-/** An exported study site below a sub-path of a plain file server, and a page of the system's Chromium. */
+/** An exported study site below a sub-path of a plain file server, and a page of the system's Chromium or Firefox. */
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { openPage } from './dashboard.js'
+import { openPage, withoutChromium } from './dashboard.js'
+import { launchFirefox, withoutFirefox } from './firefox.js'
 import { troupe } from './troupe.js'
+
+/** The files in test/study/site/firefox/ set this variable, and then import a test. */
+export const isFirefox = process.env.TROUPE_BROWSER === 'firefox'
+
+/** For tap's `skip`. */
+export const withoutBrowser = isFirefox ? withoutFirefox : withoutChromium
 
 const base = '/courses/distributed%20systems/'
 const types = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml' }
@@ -38,7 +45,7 @@ export async function serveExport(t, { files = [], gzip = false } = {}) {
 
 /** `files` are lessons to export besides the built-in ones. */
 export async function openSite(t, options = {}) {
-  const [site, browser] = await Promise.all([serveExport(t, options), openPage(t)])
+  const [site, browser] = await Promise.all([serveExport(t, options), openPage(t, isFirefox ? launchFirefox : undefined)])
   await browser.page.setViewportSize({ width: 1024, height: 768 })
   /** `route` is such as 'cluster' or 'lesson?name=aba'. */
   const visit = (route: string) => browser.page.goto(`${site.url}#/${route}`)

@@ -1,12 +1,11 @@
-/** The cluster page of an exported site in Chromium, compared with `troupe study replay` on Node. */
+/** The cluster page of an exported site in a browser, compared with `troupe study replay` on Node. */
 import t from 'tap'
 import { formatLink } from '../../../src/study/playground/link.js'
 import { until } from '../../support/cluster.js'
-import { withoutChromium } from '../../support/dashboard.js'
-import { openSite } from '../../support/study-site.js'
+import { openSite, withoutBrowser } from '../../support/study-site.js'
 import { troupe } from '../../support/troupe.js'
 
-t.test('the cluster page', { skip: withoutChromium }, async (t) => {
+t.test('the cluster page', { skip: withoutBrowser }, async (t) => {
   const { page, problems, screenshot, visit, requests } = await openSite(t, { gzip: true })
   // Neither may affect the run.
   const devTools = await page.context().newCDPSession(page)

@@ -1,4 +1,4 @@
-/** The lessons and labs of an exported site, in Chromium. */
+/** The lessons and labs of an exported site, in a browser. */
 import { readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
@@ -6,15 +6,14 @@ import { nextTurn } from '../../../src/base/platform/event-loop.js'
 import { readLessons, studyFile } from '../../../src/study/drivers/lesson-files.js'
 import { playModel } from '../../../src/study/user-actors/model/play.js'
 import { until } from '../../support/cluster.js'
-import { withoutChromium } from '../../support/dashboard.js'
 import { solutionOf } from '../../support/labs.js'
-import { openSite, writeLesson } from '../../support/study-site.js'
+import { openSite, withoutBrowser, writeLesson } from '../../support/study-site.js'
 import { troupe } from '../../support/troupe.js'
 
 const timeout = 600_000
 t.setTimeout(timeout)
 
-t.test('the study site', { skip: withoutChromium, timeout }, async (t) => {
+t.test('the study site', { skip: withoutBrowser, timeout }, async (t) => {
   const file = writeLesson(t.testdir())
   const source = readFileSync(file, 'utf8')
   const { page, url, visit, requests, problems, screenshot } = await openSite(t, { files: [file] })
@@ -148,6 +147,15 @@ t.test('the study site', { skip: withoutChromium, timeout }, async (t) => {
     await workerCount(0)
     t.match(await text('Run'), 'stopped, so it has no result')
     t.same(problems, [])
+  })
+
+  await t.test('a handler that never returns gets a hint, and is then stopped', async (t) => {
+    await type(source.replace('pay({ amount }, from) {', '$& while (amount > 0);'))
+    await button('Check').click()
+    await page.getByRole('status').filter({ hasText: 'Does a handler have an endless loop?' }).waitFor()
+    await screenshot('study-site-loop')
+    t.match(await page.getByRole('alert').textContent(), 'The code blocked for 20 s')
+    await workerCount(0)
   })
 
   await t.test('ordinary JavaScript works or is named', async (t) => {

@@ -1,4 +1,4 @@
-/** The manifest check of an exported site in Chromium, compared with `troupe check`. */
+/** The manifest check of an exported site in a browser, compared with `troupe check`. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -6,8 +6,7 @@ import { nextTurn } from '../../../src/base/platform/event-loop.js'
 import { checkExamples } from '../../../src/study/playground/examples.js'
 import { limits } from '../../../src/study/playground/limits.js'
 import { checkYaml } from '../../../src/study/playground/manifest-check.js'
-import { withoutChromium } from '../../support/dashboard.js'
-import { openSite } from '../../support/study-site.js'
+import { openSite, withoutBrowser } from '../../support/study-site.js'
 import { troupe } from '../../support/troupe.js'
 
 t.test('refuses too long a text', (t) =>
@@ -17,7 +16,7 @@ t.test('refuses too long a text', (t) =>
   ),
 )
 
-t.test('the check page', { skip: withoutChromium }, async (t) => {
+t.test('the check page', { skip: withoutBrowser }, async (t) => {
   const { page, problems, screenshot, visit, requests } = await openSite(t)
   await page.setViewportSize({ width: 1440, height: 1000 })
   // An emulated scheme would override the one that the frame gets from the page.
@@ -88,6 +87,12 @@ t.test('the check page', { skip: withoutChromium }, async (t) => {
     await check(rollout.yaml.replace('maxUnavailable: 0', 'maxUnavailable: 1'))
     t.match(await verdict(), /^Passed/)
     await screenshot('check-passed')
+  })
+
+  await t.test('a duplicate key is a finding', async (t) => {
+    await check(drain.yaml.replace('minAvailable: 3', 'minAvailable: 3\n  minAvailable: 2'))
+    t.match(await report.locator('.failing').textContent(), /manifests\.yaml:7.*duplicate-key/s)
+    await screenshot('check-duplicate')
   })
 
   await t.test('shows errors with their lines, as text', async (t) => {

@@ -74,6 +74,7 @@ t.test('study open serves the current file until it is interrupted', async (t) =
   t.match((await request('main.js')).headers.get('content-type'), 'text/javascript')
   appendFileSync(file, '// Changed\n')
   t.match((await (await request('lessons.json')).json()).own[0].code, /Changed\n$/)
+  t.match((await (await request('manual.json')).json())['docs/README.md'], '# The Troupe manual')
   t.equal((await request('till.mjs')).status, 404)
   const [rebound] = await once(get(new URL('lessons.json', url), { headers: { host: 'other.example' } }), 'response')
   t.equal(rebound.resume().statusCode, 403)

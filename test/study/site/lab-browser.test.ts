@@ -1,17 +1,16 @@
-/** A teacher's lab on an exported site, and the errors of a lab's code, in Chromium. */
+/** A teacher's lab on an exported site, and the errors of a lab's code, in a browser. */
 import { join } from 'node:path'
 import t from 'tap'
 import * as library from '../../../src/library/labs.js'
-import { withoutChromium } from '../../support/dashboard.js'
 import { codeBlocks } from '../../support/doc-examples.js'
 import { wrongCalls } from '../../support/lab-calls.js'
 import { solutionOf } from '../../support/labs.js'
-import { openSite } from '../../support/study-site.js'
+import { openSite, withoutBrowser } from '../../support/study-site.js'
 
 const timeout = 300_000
 t.setTimeout(timeout)
 
-t.test("a teacher's lab is graded in the browser", { skip: withoutChromium, timeout }, async (t) => {
+t.test("a teacher's lab is graded in the browser", { skip: withoutBrowser, timeout }, async (t) => {
   // Importing every name shows that the browser has them all.
   const lab = codeBlocks('docs/guides/teach.md')[0].text.replace(/\{.*\}(?= from 'troupe\/labs')/, `{ ${Object.keys(library)} }`)
   const { page, url, problems, screenshot } = await openSite(t, { files: [join(t.testdir({ 'lab.mjs': lab }), 'lab.mjs')] })
@@ -36,7 +35,7 @@ t.test("a teacher's lab is graded in the browser", { skip: withoutChromium, time
   t.same(problems, [])
 })
 
-t.test('an invalid call in a lab shows the same advice as in Node', { skip: withoutChromium, timeout }, async (t) => {
+t.test('an invalid call in a lab shows the same advice as in Node', { skip: withoutBrowser, timeout }, async (t) => {
   const { page, visit } = await openSite(t)
   const part = (label) => page.getByLabel(label, { exact: true })
   await visit('lesson?name=raft-election')

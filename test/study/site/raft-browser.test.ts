@@ -1,10 +1,9 @@
-/** The course, and the replay of a lab's failed run, in Chromium on a laptop's screen. */
+/** The course, and the replay of a lab's failed run, in a browser on a laptop's screen. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { studyFile } from '../../../src/study/drivers/lesson-files.js'
-import { withoutChromium } from '../../support/dashboard.js'
 import { solutionOf } from '../../support/labs.js'
-import { openSite } from '../../support/study-site.js'
+import { openSite, withoutBrowser } from '../../support/study-site.js'
 import { troupe } from '../../support/troupe.js'
 
 const timeout = 600_000
@@ -12,7 +11,7 @@ t.setTimeout(timeout)
 
 const paper = (lab: string): string => solutionOf('raft-paper').replace("lab = 'raft-kv'", `lab = '${lab}'`)
 
-t.test('labs on the study site', { skip: withoutChromium, timeout }, async (t) => {
+t.test('labs on the study site', { skip: withoutBrowser, timeout }, async (t) => {
   const { page, visit, problems, screenshot } = await openSite(t)
   await page.setViewportSize({ width: 1366, height: 768 })
   const part = (label) => page.getByLabel(label, { exact: true })

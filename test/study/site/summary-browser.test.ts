@@ -1,9 +1,8 @@
-/** The summary of a failed run in Chromium. */
+/** The summary of a failed run in a browser. */
 import t from 'tap'
-import { withoutChromium } from '../../support/dashboard.js'
-import { openSite } from '../../support/study-site.js'
+import { openSite, withoutBrowser } from '../../support/study-site.js'
 
-t.test('a summary shows the changed values, and its entries jump to their steps', { skip: withoutChromium }, async (t) => {
+t.test('a summary shows the changed values, and its entries jump to their steps', { skip: withoutBrowser }, async (t) => {
   const { page, problems, screenshot, visit } = await openSite(t)
   const button = (name) => page.getByRole('button', { name, exact: true })
   await visit('lesson?name=lost-update')

@@ -1,7 +1,6 @@
-/** The Raft and Supervision pages of an exported site, and its layout on a laptop's screen, in Chromium. */
+/** The Raft and Supervision pages of an exported site, and its layout on a laptop's screen, in a browser. */
 import t from 'tap'
-import { withoutChromium } from '../../support/dashboard.js'
-import { openSite } from '../../support/study-site.js'
+import { openSite, withoutBrowser } from '../../support/study-site.js'
 
 const timeout = 300_000
 t.setTimeout(timeout)
@@ -11,7 +10,7 @@ const laptops = [
   { width: 1280, height: 720 },
 ]
 
-t.test('the views of the study site', { skip: withoutChromium, timeout }, async (t) => {
+t.test('the views of the study site', { skip: withoutBrowser, timeout }, async (t) => {
   const { page, visit, problems, screenshot } = await openSite(t)
   await page.setViewportSize(laptops[1])
   const part = (label) => page.getByLabel(label, { exact: true })
