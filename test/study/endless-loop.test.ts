@@ -13,12 +13,12 @@ t.test('a blocked handler gets a hint long before it is stopped', async (t) => {
   const { code, stdout, stderr } = await check(t, 'for (;;);')
   t.match(stderr, /blocked for \d s\. Does a handler have an endless loop/)
   t.match(stdout, /^failed: The code blocked for 20 s/)
-  t.equal(code, 1)
+  t.equal(code, 6)
 })
 
 for (const effect of ["actor('a').cast('ping')", "storage.set('i', i)", 'after(1, () => {})', "log.info('again')"])
   t.test(`a loop around ${effect} fails its run`, async (t) => {
     const { code, stdout } = await check(t, `for (let i = 0; ; i++) ${effect}`)
     t.match(stdout, /in one step\. Does a handler have an endless loop/)
-    t.equal(code, 1)
+    t.equal(code, 6)
   })

@@ -66,7 +66,10 @@ export function parseManifestText(text: string, file: string, options: TextOptio
 }
 
 /** By the object's index, with paths that start at the object. A duplicate key of a List itself goes to its first object. */
-function duplicatesByObject({ duplicateKeys }: LocatedDocument, objects: readonly { readonly path: FieldPath }[]): Map<number, DuplicateKey[]> {
+function duplicatesByObject(
+  { duplicateKeys }: LocatedDocument,
+  objects: readonly { readonly path: FieldPath }[],
+): Map<number, DuplicateKey[]> {
   const byObject = new Map<number, DuplicateKey[]>()
   for (const key of duplicateKeys) {
     const owner = objects.findIndex(({ path }) => path.every((step, i) => step === key.path[i]))

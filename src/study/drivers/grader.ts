@@ -118,7 +118,8 @@ export const inThread: JobRunner = (job, onProgress) => {
     worker.on('message', (result: JobResult) => (result.error ? reject(fromWire(result.error)) : resolve(result)))
     worker.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code !== 'ERR_WORKER_OUT_OF_MEMORY') resolve(failedJob(`The code ended its thread: ${messageOf(error)}`))
-      else if (isExhaustive) resolve({ checked: { outcome: 'inconclusive', summary: 'The search ran out of memory. Lower --states or --depth.' } })
+      else if (isExhaustive)
+        resolve({ checked: { outcome: 'inconclusive', summary: 'The search ran out of memory. Lower --states or --depth.' } })
       else resolve(failedJob(`The code used more than ${heapMiBMax} MiB of memory. Does it have an endless loop?`))
     })
     worker.on('exit', () => resolve(failedJob('The code ended its thread. Does it call process.exit()?')))

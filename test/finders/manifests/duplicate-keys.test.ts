@@ -1,7 +1,7 @@
 /** The rule `duplicate-key`. */
 import t from 'tap'
-import { findDuplicateKeys } from '../../../src/finders/manifests/input/duplicate-keys.js'
 import { createOutputReader } from '../../../src/finders/manifests/helm/drivers/templates.js'
+import { findDuplicateKeys } from '../../../src/finders/manifests/input/duplicate-keys.js'
 import { workload } from './objects.js'
 import { rehearse } from './rehearse.js'
 

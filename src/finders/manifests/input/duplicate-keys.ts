@@ -38,7 +38,8 @@ function problemsOf(entry: Entry, isGitOps: boolean): InputProblem[] {
   return worstFirst.slice(0, keysPerObjectMax).map(problemOf)
 }
 
-const holdsTwoObjects = (keys: readonly DuplicateKey[]): boolean => keys.some(isKind) && keys.some(({ path }) => formatPath(path) === 'metadata')
+const holdsTwoObjects = (keys: readonly DuplicateKey[]): boolean =>
+  keys.some(isKind) && keys.some(({ path }) => formatPath(path) === 'metadata')
 
 /** It quotes no value, which could be a Secret's. */
 function wordingOf(key: DuplicateKey, name: string, all: readonly DuplicateKey[]): Pick<InputProblem, 'message' | 'remedy'> {
@@ -47,6 +48,11 @@ function wordingOf(key: DuplicateKey, name: string, all: readonly DuplicateKey[]
       message: `${name} is in one document with another object. kubectl applies only the last of them, and kustomize refuses the file.`,
       remedy: 'Put a line with "---" between the objects.',
     }
-  const effect = losesValue(key) ? 'kubectl silently drops the earlier value, and kustomize refuses the file' : 'The values are equal, but kustomize refuses the file'
-  return { message: `${name} has the key ${formatPath(key.path)} twice. ${effect}.`, remedy: 'Remove one of the two keys, or merge their values.' }
+  const effect = losesValue(key)
+    ? 'kubectl and Helm silently drop the earlier value, and kustomize refuses the file'
+    : 'The values are equal, but kustomize refuses the file'
+  return {
+    message: `${name} has the key ${formatPath(key.path)} twice. ${effect}.`,
+    remedy: 'Remove one of the two keys, or merge their values.',
+  }
 }

@@ -132,7 +132,9 @@ export const isFluxObject = (object: KubeObject): boolean => deployerOf(object) 
 function withSecrets(manifests: readonly Manifest[], ofChart: readonly Manifest[], { assumed, namespace }: Delivery): Manifest[] {
   const keyOf = ({ object: { kind, metadata } }: Manifest): string => `${kind} ${metadata.namespace || namespace}/${metadata.name}`
   const written = new Set([...manifests, ...ofChart].map(keyOf))
-  const made = manifests.flatMap((source) => secretsMadeFrom(source.object).map((object): Manifest => ({ ...source, object, duplicateKeys: [] })))
+  const made = manifests.flatMap((source) =>
+    secretsMadeFrom(source.object).map((object): Manifest => ({ ...source, object, duplicateKeys: [] })),
+  )
   const added = [...grouped(made, keyOf)].flatMap(([key, [first, other]]) => {
     if (!first || written.has(key)) return []
     assumed.assume('operator-secret', 'An operator creates these from a SealedSecret, ExternalSecret or SopsSecret', key)

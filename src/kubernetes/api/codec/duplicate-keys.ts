@@ -21,7 +21,8 @@ export function duplicateKeysIn({ value: root, repeated }: JsonText): DuplicateK
     const seen = new Map<string | number, unknown>()
     for (const [key, member] of entries) {
       path.push(key)
-      if (seen.has(key) && found.length < duplicateKeysMax) found.push({ path: [...path], earlier: exact(seen.get(key)), later: exact(member) })
+      if (seen.has(key) && found.length < duplicateKeysMax)
+        found.push({ path: [...path], earlier: exact(seen.get(key)), later: exact(member) })
       seen.set(key, member)
       visit(member)
       path.pop()

@@ -116,7 +116,11 @@ function read(document: Document.Parsed, source: YamlSource, values: ValueReader
   const [error] = document.errors
   if (error) throw source.error(error.pos[0], goYamlMessage(error.message))
   const { value, repeated, duplicateKeys } = values.read(document)
-  return { value, duplicateKeys, strict: repeated.length ? [`yaml: unmarshal errors:\n${repeated.map((line) => `  ${line}`).join('\n')}`] : [] }
+  return {
+    value,
+    duplicateKeys,
+    strict: repeated.length ? [`yaml: unmarshal errors:\n${repeated.map((line) => `  ${line}`).join('\n')}`] : [],
+  }
 }
 
 const nonBreakingSpace = 'a non-breaking space (U+00A0)'

@@ -1,7 +1,7 @@
 /** The lesson's code, the student's edit of it, and the Check button with its result. */
 import { useState } from 'preact/hooks'
-import { Dialog, Notice } from '../../dashboard/ui/components/basics.js'
 import { blockedHint } from '../../blocked-code.js'
+import { Dialog, Notice } from '../../dashboard/ui/components/basics.js'
 import { download } from './download.js'
 import { whyUnsaved } from './drafts.js'
 import { Editor } from './editor.js'
@@ -15,7 +15,8 @@ interface Props {
 
 const unsavedNotices = {
   'storage-full': "This edit is not saved, because the browser's storage is full. Download it to keep it.",
-  'other-tab': 'This edit is not saved, because another tab has saved a different one. Download it to keep it, or discard it to see the other.',
+  'other-tab':
+    'This edit is not saved, because another tab has saved a different one. Download it to keep it, or discard it to see the other.',
 }
 
 export function CodeCard({ session }: Props) {

@@ -10,6 +10,8 @@ import { rejectionScope, turn, watchEventLoop } from './platform.js'
 import type { Request, Response, Results, TestChoice } from './protocol.js'
 
 const progressIntervalMs = 100
+/** Taken before watchEventLoop(), which would blame a call during a step on the student's actor. */
+const now = performance.now.bind(performance)
 
 async function testOf(code: string, { lab: { name, source }, index }: TestChoice): Promise<LabTest> {
   const lab = source === undefined ? labs.find((one) => one.name === name) : exportedLab(name, await loadModule(source, 'lab.mjs'))
@@ -26,8 +28,8 @@ function serve(port: MessagePort): void {
   const onProgress = (count: number): void => void (runs = count)
   function reportingTurn(callback: () => void): void {
     turn(callback)
-    if (performance.now() - reportedAt < progressIntervalMs) return
-    reportedAt = performance.now()
+    if (now() - reportedAt < progressIntervalMs) return
+    reportedAt = now()
     send({ type: 'progress', runs })
   }
   async function handle(request: Request): Promise<Results[keyof Results]> {

@@ -155,7 +155,9 @@ export class Process {
   emit(effect: Effect): void {
     if (this.#exited) return
     if (this.#effects.length >= effectsMax && limitedEffects.includes(effect.type))
-      throw new RangeError(`More than ${effectsMax} messages, writes, timers and log lines in one step. Does a handler have an endless loop?`)
+      throw new RangeError(
+        `More than ${effectsMax} messages, writes, timers and log lines in one step. Does a handler have an endless loop?`,
+      )
     this.#effects.push(effect)
     this.#exited = effect.type === 'exit' || effect.type === 'failed'
   }
