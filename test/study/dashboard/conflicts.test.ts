@@ -5,7 +5,9 @@ import { openDashboard, stepsOn, withoutChromium } from '../../support/dashboard
 import { configMap, deployment, podSpec } from '../../support/manifests.js'
 
 t.setTimeout(300_000)
-const { page, cluster, visit, screenshot, problems } = withoutChromium ? {} : await openDashboard(t, { manifests: [deployment('web', 2)] })
+// The watchdog must not end the injected hang before the page has reported it.
+const options = { manifests: [deployment('web', 2)], hangMs: 120_000 }
+const { page, cluster, visit, screenshot, problems } = withoutChromium ? {} : await openDashboard(t, options)
 await page?.setViewportSize({ width: 1366, height: 768 })
 
 const { region, click, tab, see, rows } = stepsOn(page)
@@ -187,6 +189,8 @@ test('a verdict and Heal all name the fault that is still on', async (t) => {
   await click('Heal all')
   await see('Still on: hang of kubelet-node-1')
   await screenshot('hang')
+  await cluster.kill('kubelet-node-1')
+  await see(/^Live$/)
 })
 
 test('a typed plan outlasts a reload, and an example replaces it only after a question', async (t) => {
