@@ -47,7 +47,7 @@ t.test('a deadline ends the wait for a repair, which leaves the point unconfirme
   t.equal(end, 7)
   t.match(
     read('hunt-results/report.html'),
-    /Unconfirmed failures.* is missing.*- data\..*Killed the operator.*--plan hunt-results.unconfirmed-1.yaml/s,
+    /Unconfirmed failures.* is missing.*- metadata.labels.*Killed the operator.*--plan hunt-results.unconfirmed-1.yaml/s,
   )
   t.match(read('hunt-results/unconfirmed-1.yaml'), 'crash-after')
 })

@@ -135,7 +135,7 @@ t.test('a hunt stops if the service refuses a write without faults, and saves no
   t.match(result, { outcome: 'inconclusive', points: [{ outcome: 'skipped' }], failuresWithoutFaults: [{ check: 'NoRefusedWrites' }] })
   t.match(
     textReport(result),
-    /^Inconclusive: .*"PUT .buckets.bkt-\w+.tags" was always refused with 400 .*tags is missing.*--ignore NoRefusedWrites/,
+    /^Inconclusive: .*"PUT .buckets.<secret>.tags" was always refused with 400 .*tags is missing.*--ignore NoRefusedWrites/,
   )
   t.notMatch(textReport(result), '--resume')
   t.notOk(existsSync(options.learning))

@@ -33,7 +33,9 @@ test('a failure that does not repeat is inconclusive', 'fails-once', (t, report)
   ),
 )
 
-test('a fault that never acts is inconclusive', 'unreached', (t, report) => t.match(report, /^Not reached: .*\nOutcome: inconclusive/s))
+test('a fault that never acts is inconclusive', 'unreached', (t, report) =>
+  t.match(report, /^Inconclusive: .*Not reached: .*\nOutcome: inconclusive/s),
+)
 
 test('a crash loop is found although the state is right [filter: exit-under-fault]', 'crash-loop', (t, report) =>
   t.match(report, /is in a crash loop.*\nOutcome: failed/s),
