@@ -169,7 +169,7 @@ t.test('the command, and a process that is stopped or killed', async (t) => {
   })
   t.match(recovered, /State +running[\s\S]*Crash +\S+ runtime-server: SIGUSR2/)
   rmSync(join(root, 'cli', 'pki'), { recursive: true })
-  t.match(await troupe(['status'], env), { code: 0, stdout: /State +degraded[\s\S]*Problem +data-directory: Files were deleted/ })
+  t.match(await troupe(['status'], env), { code: 1, stdout: /State +degraded[\s\S]*Problem +data-directory: Files were deleted/ })
   const { code, stdout } = await troupe(['status', '--check', '--json'], env)
   t.match(
     [code, JSON.parse(stdout)],

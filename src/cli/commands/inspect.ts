@@ -74,7 +74,8 @@ export async function status({ name, json = false, check }: InspectOptions): Pro
           .map(({ at, actor, message }) => `Crash        ${new Date(at).toISOString()} ${actor}: ${message.split('\n')[0]}`),
       ].join('\n'),
   )
-  return check && (found.state !== 'running' || found.problems?.length) ? exitCodes.failed : exitCodes.ok
+  const isDegraded = found.state === 'degraded' || Boolean(found.problems?.length)
+  return isDegraded || (check && found.state !== 'running') ? exitCodes.failed : exitCodes.ok
 }
 
 function urlLines(urls: readonly ServiceUrl[]): string[] {

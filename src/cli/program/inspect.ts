@@ -8,7 +8,7 @@ export function addInspect(program: Command, run: Run): void {
     if (verb === 'status' || verb === 'ps') command.option('--json', 'Print JSON')
     if (verb === 'ps') command.option('-a, --all', 'On a terminal, list dormant actors too; piped output has every actor and column')
     if (verb === 'down') command.addOption(gracePeriod())
-    if (verb === 'status') command.option('--check', 'Exit with 1 if there is a problem')
+    if (verb === 'status') command.option('--check', 'Exit with 1 not only if there is a problem, but also while the cluster is stopping')
     if (verb === 'kubeconfig')
       command.option('--internal', 'Use the address at which pods of any cluster on this machine reach the API server')
     command.action((options) => run(async () => (await import('../commands/inspect.js'))[verb](options)))
