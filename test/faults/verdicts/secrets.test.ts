@@ -166,3 +166,12 @@ t.test('a simulated run does not print the values in which two Secrets differ', 
   const [{ message }] = compareEndStates([secretOf({ password: 'the-first' })], [secretOf({ password: 'the-second' })])
   t.match(message, /data.password is "<secret>", not "<secret>"$/)
 })
+
+t.test('a label stays readable if a password is the same plain word', async (t) => {
+  const secrets = knowing({ password: 'grafana' })
+  const labels = { 'app.kubernetes.io/name': 'grafana' }
+  secrets.learn({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec: { template: { metadata: { labels } } } })
+  secrets.learn({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { selector: { tier: 'grafana-ui' } } })
+  for (const text of ['selects app.kubernetes.io/name=grafana, tier=grafana-ui', JSON.stringify(labels)]) t.equal(secrets.mask(text), text)
+  t.equal(secrets.mask('password=grafana name=grafana'), 'password=<secret> name=<secret>')
+})

@@ -1,4 +1,5 @@
-/** The names of a cluster's types and objects. They are not secret, even where a Secret holds a part of one, as in "type: postgres". */
+/** The names and labels of a cluster's types and objects. They are not secret, even where a Secret holds a part of one, as in "type: postgres". */
+import { isRecord } from '../../../base/records.js'
 import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
 
 const contextLength = 300
@@ -9,6 +10,8 @@ export class PublicNames {
   /** What comes before an object's name: kinds, resources, groups and namespaces. */
   readonly #scopes = new Set<string>()
   readonly #objects = new Set<string>()
+  /** KEY=VALUE. */
+  readonly #labels = new Set<string>()
 
   learn({ apiVersion = '', kind, metadata, spec }: KubeObject): void {
     if (typeof kind !== 'string' || kind === 'Event') return
@@ -19,6 +22,9 @@ export class PublicNames {
     const defined = kind === 'CustomResourceDefinition' ? [name, Object(spec).group, Object(spec).names?.plural] : []
     const scopes = [kind, singular, plural, group, `${plural}.${group}`, `${singular}.${group}`, namespace, ...defined]
     this.#add(scopes, [name, generateName])
+    const { selector, template } = Object(spec)
+    for (const labels of [metadata?.labels, template?.metadata?.labels, selector?.matchLabels ?? selector])
+      for (const [key, value] of Object.entries(isRecord(labels) ? labels : {})) this.#labels.add(`${key}=${value}`)
     // A log is labelled POD/CONTAINER.
     const containers = kind === 'Pod' ? [Object(spec).initContainers, Object(spec).containers].flat() : []
     for (const container of containers) if (container) this.#add([name], [container.name])
@@ -33,7 +39,8 @@ export class PublicNames {
 
   #add(scopes: readonly (string | undefined)[], objects: readonly (string | undefined)[]): void {
     // This bounds the memory. Forgetting names is safe: at worst, a public name is masked unnecessarily.
-    if (this.#scopes.size + this.#objects.size > namesMax) for (const names of [this.#scopes, this.#objects]) names.clear()
+    const all = [this.#scopes, this.#objects, this.#labels]
+    if (all.reduce((sum, { size }) => sum + size, 0) > namesMax) for (const names of all) names.clear()
     for (const scope of scopes) if (scope) this.#scopes.add(scope)
     for (const name of objects) if (name && /^[\w.:-]+$/.test(name)) this.#objects.add(name)
   }
@@ -42,7 +49,7 @@ export class PublicNames {
     return this.#scopes.has(word) || this.#objects.has(word)
   }
 
-  /** Whether this range of the text is in a field path, in a longer name, or in a reference such as 'pod/NAME'. */
+  /** Whether this range of the text is in a field path, in a longer name, in a known label, or in a reference such as 'pod/NAME'. */
   covers(text: string, start: number, end: number): boolean {
     const before = text.slice(Math.max(0, start - contextLength), start)
     const after = text.slice(end, end + contextLength)
@@ -50,6 +57,8 @@ export class PublicNames {
     if (fieldPath.test(before)) return true
     const head = /[\w.-]*$/.exec(before)?.[0] ?? ''
     const tail = /^[\w.-]*[\w-]/.exec(after)?.[0] ?? ''
+    const labelKey = /([\w./-]+)"?(?:=|: ?)"?$/.exec(before.slice(0, before.length - head.length))?.[1]
+    if (labelKey && this.#labels.has(`${labelKey}=${head}${part}${tail}`)) return true
     if (head || tail) return this.#isInLongerName(head, part, tail)
     const scope = /([\w.-]+)\/$/.exec(before) ?? /\b(?!Secret )([A-Z]\w+) $/.exec(before)
     // The API server writes 'deployments.apps "NAME"', and 'Deployment.apps "NAME"'.
