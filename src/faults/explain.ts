@@ -75,7 +75,7 @@ function absence({ component }: Work, skipped: Set<string>): Blocker[] {
     skipped.add(`${component} does not run in this process`)
     return []
   }
-  const remedy = component.endsWith('-addon') ? `. Start the cluster with --addons ${component.replace('-addon', '')}` : ''
+  const remedy = component.endsWith('-addon') ? `. In a Troupe cluster, it is the add-on "${component.replace('-addon', '')}"` : ''
   return [impairment(component, 'ComponentAbsent', `is not enabled, so only another program can do this work${remedy}`)]
 }
 

@@ -12,7 +12,7 @@ import { serviceLbDefinition } from './definition.js'
 /** The user's own implementation, such as MetalLB, gets this long to assign an address. */
 const graceMs = 3_000
 const message =
-  'Nothing has assigned an address to this load balancer. Start the cluster with the cloud add-on (--addons cloud), or install an implementation such as MetalLB'
+  'Nothing has assigned an address to this load balancer. Start the cluster with the add-on "cloud", or install an implementation such as MetalLB'
 
 const isUnserved = ({ metadata, spec, status }: Service): boolean =>
   spec?.type === 'LoadBalancer' && !spec.loadBalancerClass && !status?.loadBalancer?.ingress?.length && !metadata.deletionTimestamp
