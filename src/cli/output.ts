@@ -26,6 +26,8 @@ export function print<T>(value: T, json: boolean, text: (value: T) => string): v
   process.stdout.write(`${json ? JSON.stringify(value) : text(value)}\n`)
 }
 
+export const printJson = (value: unknown): void => print(value, true, String)
+
 /** The reader may close the pipe early, as `| head` does. */
 export function ignoreClosedPipe(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {

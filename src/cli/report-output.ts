@@ -4,13 +4,22 @@ import { type TextOptions, textOf } from '../faults/verdicts/report/text.js'
 import { printable } from '../kubernetes/why/format.js'
 
 const eraseLine = '\r\x1b[2K'
+const logMs = { first: 5_000, interval: 15_000 }
 let hasProgress = false
+let nextLogAtMs = performance.now() + logMs.first
 
 /** On a terminal, it replaces the last line of progress. Elsewhere each is a line of its own. */
 export function showProgress(message: string): void {
   const { stderr } = process
   hasProgress = stderr.isTTY === true
   stderr.write(hasProgress ? eraseLine + printable(message).slice(0, (stderr.columns || 80) - 1) : `${printable(message)}\n`)
+}
+
+/** For progress that changes many times a second. Without a terminal, it prints a line after 5 s, and then every 15 s. */
+export function showFrequentProgress(message: string): void {
+  if (!process.stderr.isTTY && performance.now() < nextLogAtMs) return
+  nextLogAtMs = performance.now() + logMs.interval
+  showProgress(message)
 }
 
 /** Call it before any other output. */

@@ -205,6 +205,8 @@ class Run {
   #result(startedAt: number, workload: WorkloadResult | undefined, clients: readonly ClientResult[]): ChaosResult {
     const { failures, warnings } = this.#findings
     const steps = [...this.#steps.records.values()]
+    // The plan's own faults have been healed by now.
+    const foreign = (this.#cluster.components?.describeFaults() ?? []).map((fault) => `a fault from outside the plan is still on: ${fault}`)
     const observed: Omit<ChaosResult, 'outcome' | 'verdict' | 'statements'> = {
       plan: this.#plan,
       stage: this.#cluster.name,
@@ -219,7 +221,13 @@ class Run {
       ...(clients.length > 0 ? { clients } : {}),
       ...(this.#observation?.result && { observation: this.#observation.result }),
       preexisting: this.#recovery.preexisting,
-      warnings: [...planWarnings(this.#plan), ...steps.flatMap((step) => step.warnings()), ...warnings, ...this.#recovery.warnings()],
+      warnings: [
+        ...planWarnings(this.#plan),
+        ...steps.flatMap((step) => step.warnings()),
+        ...warnings,
+        ...this.#recovery.warnings(),
+        ...foreign,
+      ],
       hidden: this.#findings.hidden.counts(),
       worse: this.#recovery.summary()?.worse ?? [],
     }

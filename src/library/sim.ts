@@ -73,9 +73,13 @@ export type { Exhausted } from '../cluster/sim/exhaustive.js'
 export type { CachedReader, OwnController, Reconcile, ReconcileRequest, ReconcileResult } from '../cluster/sim/own-controller.js'
 export type { OwnScenario } from '../cluster/sim/own-scenario.js'
 export type { OwnScenarioContext as ScenarioContext } from '../cluster/sim/scenario-context.js'
-export { manifestReportHtml as htmlReport } from '../finders/manifests/report/html.js'
-export { manifestReportJunit as junitReport } from '../finders/manifests/report/junit.js'
-export { type ManifestReportOptions, manifestReportText as textReport } from '../finders/manifests/report/text.js'
+export {
+  type ManifestReportOptions,
+  type ManifestTextOptions,
+  manifestReportHtml as htmlReport,
+  manifestReportJunit as junitReport,
+  manifestReportText as textReport,
+} from '../finders/manifests/report/formats.js'
 export type {
   AcceptedManifestFinding,
   ManifestApplication,

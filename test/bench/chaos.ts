@@ -4,8 +4,8 @@
  * failed.
  */
 import { writeFile } from 'node:fs/promises'
-import { reportHtml } from '../../src/faults/report/html.js'
 import { soak } from '../faults/soak/soak.js'
+import { reportHtml } from '../support/chaos-reports.js'
 
 const seconds = Number(process.env['CHAOS_SECONDS'] ?? 600)
 const seed = process.env['CHAOS_SEED'] ?? String(Date.now())

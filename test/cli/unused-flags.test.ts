@@ -25,7 +25,7 @@ t.test('unused flags', async (t) => {
     ['chaos run p.yaml --manifests a.yaml', '--manifests: it has no effect without --ephemeral'],
     ['doctor --no-registry --timeout 1s', '--timeout: it has no effect with --no-registry'],
     ['federation members --name a --kubeconfig k', '--name: it has no effect with --kubeconfig'],
-    ['sim --seeds 5 -v', '--verbose: it has no effect on several runs'],
+    ['sim --seeds 5 -v --json', '--verbose: it has no effect with --json on several runs'],
     ['sim --seeds 1 -v'],
     ['sim --strategy exhaustive --plan p.yaml', '--plan: it has no effect with --strategy exhaustive'],
     ['store snapshot save f --name a --data-dir d', '--name: it has no effect with --data-dir'],

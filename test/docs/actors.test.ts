@@ -18,7 +18,7 @@ t.test('the search finds the blocking case, outside any project', { timeout }, a
   const blocked = stdout.match(/Blocked: prepared,prepared,prepared/g).length
   t.ok(blocked < 15, `${blocked} of 30 seeds block`)
   t.notMatch(stdout, 'disagree')
-  const [, seed] = /^seed (\d+) +FAILED/m.exec(stdout)
+  const [, seed] = /Run: +seed (\d+) +FAILED/.exec(stdout)
   const read = await shOutside(block('Read the trace', 'sh').replaceAll('--seed 18', `--seed ${seed}`))
   t.match(read.stderr, 'Blocked: prepared,prepared,prepared')
   t.match(read.stdout, /"state": ?"prepared"/)

@@ -24,7 +24,7 @@ t.test('from the first plan to CI', { timeout, skip: noKubectl() }, async (t) =>
   await printsWhatIsShown('Run a plan', 0)
   t.match(read('report.html'), />Passed</)
   await printsWhatIsShown('Measure outages with a probe', 6)
-  t.match((await sh(block('Measure outages with a probe', 'sh', 1))).stdout, /^Verdict +passed$/m)
+  t.match((await sh(block('Measure outages with a probe', 'sh', 1))).stdout, /^Outcome: passed/m)
   await printsWhatIsShown('Rehearse a rollout or a drain', 0)
   await printsWhatIsShown('Check your data with a client', 6)
   t.match(read('histories/numbers.jsonl'), /"f":"read"/)

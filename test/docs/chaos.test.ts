@@ -12,7 +12,7 @@ t.setTimeout(3 * timeout)
 t.test('the plan for the control plane passes and writes a report', { timeout }, async (t) => {
   const { sh, block, dir } = docExamples(t, page)
   await sh(block('Next: test a real database', 'sh'))
-  t.match((await sh('troupe chaos run leader-dies.yaml --ephemeral --report report.html')).stdout, /^Verdict +passed$/m)
+  t.match((await sh('troupe chaos run leader-dies.yaml --ephemeral --report report.html')).stdout, /^Outcome: passed/m)
   t.match(readFileSync(join(dir, 'report.html'), 'utf8'), />Passed<.*<b>0<\/b><span>test writes lost/s)
 })
 

@@ -10,9 +10,9 @@ const { dir, sh, block } = docExamples(t, 'docs/guides/actors.md')
 
 t.test('the forgotten promise is found, shrunk to one crash, and replayed', { timeout }, async (t) => {
   const { stdout } = await sh(block('Find and shrink a failure', 'sh', 1), 6)
-  const shrunk = stdout.slice(stdout.lastIndexOf('\nseed ') + 1)
+  const shrunk = stdout.slice(stdout.lastIndexOf('\nInvariant ') + 1)
   t.same(shrunk.match(/Crash a\d|crash a\d|Drop|Duplicate|out of order/g).length, 1, shrunk)
-  const replayed = await sh(/^replay: (.*)/m.exec(shrunk)[1], 6)
+  const replayed = await sh(/^ {2}Replay: +(.*)/m.exec(shrunk)[1], 6)
   t.equal(replayed.stdout, shrunk)
   t.match((await sh(block('Find and shrink a failure', 'sh'), 6)).stdout, excerpt(block('Find and shrink a failure', 'text')))
   t.match(readFileSync(join(dir, 'bug.html'), 'utf8'), 'apple')
@@ -41,5 +41,5 @@ t.test('the fixed acceptor passes', { timeout }, async (t) => {
   const code = readFileSync(join(dir, 'paxos.mjs'), 'utf8')
   const [load, store] = block('Find and shrink a failure', 'js').split('\n')
   writeFileSync(join(dir, 'fixed.mjs'), code.replace(/let promised = .*/, load).replace(/const promise = .*/, store))
-  t.match((await sh('troupe study check fixed.mjs')).stdout, /^passed: No failure in 3001 runs/)
+  t.match((await sh('troupe study check fixed.mjs')).stdout, /^Outcome: passed \(No failure in 3001 runs/)
 })

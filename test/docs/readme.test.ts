@@ -27,7 +27,8 @@ function patternOf(shown) {
 
 for (const [use, exitCode] of Object.entries({
   'Checking manifests': 6,
-  'Chaos testing': 0,
+  'Chaos testing': 6,
+  "Troupe's own actors": 0,
   'Finding bugs in an operator': 6,
   'Studying concurrency': 6,
 }))

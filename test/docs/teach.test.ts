@@ -15,7 +15,7 @@ t.test('the guide defines, tries, publishes and grades a lab', { timeout }, asyn
   const { stdout, stderr } = await sh(block('Try it as a student', 'sh'), 6)
   t.match(stdout, excerpt(block('Try it as a student', 'text')))
   t.match(stderr, '[3/3] ')
-  const replayed = await sh(/^replay: (.*)/m.exec(stdout)[1], 6)
+  const replayed = await sh(/^ {2}Replay: +(.*)/m.exec(stdout)[1], 6)
   t.match(replayed.stdout, /^failed: any lost message: Replayed one run[\s\S]*Drop /)
   await sh(block('Publish it', 'sh'))
   t.match((await sh(block('Grade the submissions', 'sh'), 6)).stdout, excerpt(block('Grade the submissions', 'text')))

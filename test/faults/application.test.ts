@@ -2,8 +2,9 @@
 import t from 'tap'
 import { applicationOf } from '../../src/faults/application.js'
 import { bandsOf } from '../../src/faults/report/charts.js'
-import { reportHistoryHtml, reportHtml } from '../../src/faults/report/html.js'
-import { reportText } from '../../src/faults/report/text.js'
+import { historyReport } from '../../src/faults/report/history-report.js'
+import { htmlOf } from '../../src/faults/verdicts/report/html.js'
+import { reportHtml, reportText } from '../support/chaos-reports.js'
 import { op, read } from './history-support.js'
 import { scriptedStage } from './scripted-stage.js'
 
@@ -53,9 +54,12 @@ function run(change) {
 t.test('the reports lead with lost writes, and draw them against the faults', async (t) => {
   const result = await run((added) => added.filter((ms) => ms < 1_000 || ms >= 2_000))
   const [client] = result.clients
-  t.match(reportText(result), /^Verdict +failed\n +20 of \d+ acknowledged writes were lost.*^Application acknowledged writes lost: 20 of/ms)
+  t.match(
+    reportText(result),
+    /^20 of \d+ acknowledged writes were lost.*\nApplication: +acknowledged writes lost: 20 of.*\nOutcome: failed/s,
+  )
   t.match(reportHtml(result), /Failed: 20 of \d+ acknowledged writes were lost.*<circle class="lost"/s)
-  for (const html of [reportHtml(result), reportHistoryHtml('h', client, read('set', [client.history]))]) {
+  for (const html of [reportHtml(result), htmlOf(historyReport('h', client, read('set', [client.history])))]) {
     const xs = (kind) => [...html.matchAll(new RegExp(`<rect class="${kind}" x="([\\d.]+)`, 'g'))].map(([, x]) => Number(x))
     t.match(html, /<div class="cards"><div class="alarm"><b>20 of/)
     t.ok(Math.abs(xs('fault')[0] - xs('lost').at(-1)) < 25, 'the loss ends at the fault')

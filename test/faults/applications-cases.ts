@@ -19,14 +19,12 @@ async function run(plan) {
 
 /** A pause of the machine rightly makes a run inconclusive. No other result is retried. */
 const unlessStalled = (work) =>
-  work().catch((error) =>
-    /^Verdict +inconclusive\n.*(too slow|overloaded)/m.test(error.message) ? unlessStalled(work) : Promise.reject(error),
-  )
+  work().catch((error) => (/^Inconclusive: .*(too slow|overloaded)/m.test(error.message) ? unlessStalled(work) : Promise.reject(error)))
 
 test('etcd passes', async (t) => {
   const { stdout } = await unlessStalled(() => sh(block('etcd survives a partition', 'sh')))
-  t.match(stdout, /^Verdict +passed\nApplication [\s\S]*^Clients +registers: passed \(register, \d\d+ ok/m)
-  t.match(stdout, /^History +histories\/registers.jsonl: .*\nVerdict +passed$/m)
+  t.match(stdout, /^Application: [\s\S]*^Checked: +client "registers": linearizability of \d\d+ successful[\s\S]*^Outcome: passed \(plan/m)
+  t.match(stdout, /^Outcome: passed \(histories\/registers.jsonl: /m)
 })
 
 test('Redis loses acknowledged writes', async (t) => {

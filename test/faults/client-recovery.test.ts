@@ -1,10 +1,8 @@
 /** A client must recover and read its data back, and the reports show what it saw. In virtual time. */
 import t from 'tap'
-import { reportHtml } from '../../src/faults/report/html.js'
-import { reportJunit } from '../../src/faults/report/junit.js'
-import { reportText } from '../../src/faults/report/text.js'
 import { checkHistory } from '../../src/faults/verdicts/histories/check-history.js'
 import { HistoryReader } from '../../src/faults/verdicts/histories/history-reader.js'
+import { reportHtml, reportJunit, reportText } from '../support/chaos-reports.js'
 import { scriptedStage } from './scripted-stage.js'
 
 /** [read, write, the value of write number n, the next state] */
@@ -131,9 +129,9 @@ t.test('an outage is shown under the fault that began it', async (t) => {
     const calm = { operations: [{ failed: 0, medianMs: 10, p99Ms: 10, longestOutageMs: 0 }] }
     t.has([steps[0], withoutFaults], [calm, calm], title)
     t.equal(Math.round(steps[1].operations[0].longestOutageMs / 1_000), 10)
-    t.match(reportText(result), /^Verdict +passed\nApplication operations failed: \d+ of \d+; longest outage: [\d.]+ s/m)
+    t.match(reportText(result), /^Application: operations failed: \d+ of \d+; longest outage: [\d.]+ s.*^Outcome: passed/ms)
     t.match(reportHtml(result), /<h2>Application.* s<\/b><span>longest outage.*Troupe's own components.*actor crashes/s)
-    t.match(reportJunit(result), /application: second .* [\d.]+ s\n/)
+    t.match(reportJunit(result), /\n +second .* [\d.]+ s\n/)
   }
   t.match(reportText(await run(() => 'fail')), /longest outage, not over: 22/)
 })

@@ -2,8 +2,8 @@
 import t from 'tap'
 import { parsePlan } from '../../src/faults/plan/parse-plan.js'
 import { formatPlan } from '../../src/faults/plan/plan.js'
-import { reportJunit } from '../../src/faults/report/junit.js'
 import { planOf } from '../../src/faults/resources/experiment.js'
+import { reportJunit } from '../support/chaos-reports.js'
 import { scriptedStage } from './scripted-stage.js'
 
 const client = { name: 'c', model: 'register', command: 'client' }

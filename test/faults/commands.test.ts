@@ -44,7 +44,7 @@ t.test('an interrupted run heals its faults and still writes its reports', { tim
     kill -TERM $!; wait $! || echo "exit $?"; cat out.xml; troupe chaos heal; troupe down`)
   t.match(
     stdout,
-    /^Verdict +aborted\n[\s\S]*whether the cluster recovers[\s\S]*exit 6\n[\s\S]*<failure type="aborted"[\s\S]*No fault was active/m,
+    /^Aborted: [\s\S]*whether the cluster recovers[\s\S]*Outcome: aborted.*\nexit 6\n[\s\S]*<failure type="aborted"[\s\S]*No fault was active/m,
   )
 })
 
@@ -63,5 +63,8 @@ t.test('a directed search accepts a bound volume, whose claim has another uid in
       await until('bound', async () => (await client.get(volumes, 'disk')).status.phase === 'Bound')
     } }`
   writeFileSync(`${dir}/bind.mjs`, scenario)
-  t.match((await sh('troupe sim --scenario-file bind.mjs --strategy directed --points 6 2>&1', 7)).stdout, /^6 points in .*: 0 failed/m)
+  t.match(
+    (await sh('troupe sim --scenario-file bind.mjs --strategy directed --points 6 2>&1', 7)).stdout,
+    /^Outcome: inconclusive \(6 points in .*: 0 failed/m,
+  )
 })

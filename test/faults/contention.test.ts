@@ -5,10 +5,8 @@ import { nextTurn } from '../../src/base/platform/event-loop.js'
 import { simulate } from '../../src/cluster/sim/simulation.js'
 import { runPlan } from '../../src/faults/nemesis.js'
 import { parsePlan } from '../../src/faults/plan/parse-plan.js'
-import { reportHtml } from '../../src/faults/report/html.js'
-import { reportJunit } from '../../src/faults/report/junit.js'
-import { reportText } from '../../src/faults/report/text.js'
 import { namespaces } from '../../src/kubernetes/client/resources.js'
+import { reportHtml, reportJunit, reportText } from '../support/chaos-reports.js'
 
 setMaxListeners(0)
 t.setTimeout(300_000)

@@ -2,9 +2,7 @@
 import t from 'tap'
 import { Findings } from '../../src/faults/findings.js'
 import { RecoveryCheck } from '../../src/faults/recovery.js'
-import { reportHtml } from '../../src/faults/report/html.js'
-import { reportJunit } from '../../src/faults/report/junit.js'
-import { reportText } from '../../src/faults/report/text.js'
+import { reportHtml, reportJunit, reportText } from '../support/chaos-reports.js'
 import { epoch, scriptedStage } from './scripted-stage.js'
 
 const timeAt = (ms) => new Date(epoch + ms).toISOString()
@@ -52,7 +50,7 @@ t.test('a run that disturbs no pod does not wait', async (t) => {
   t.same(result.worse, [])
   t.match(
     reportText(result),
-    /^Checked +step .*\n +19 Kubernetes invariants.*\n.*1 workload\nNot checked whether .*\n.*no program ran\n +your applications' data/m,
+    /^Checked: +step .*\n +19 Kubernetes invariants.*\n.*1 workload\nNot checked: whether .*\n.*no program ran\n +your applications' data/m,
   )
 })
 
@@ -121,7 +119,7 @@ t.test('a deleted bare pod does not fail the run, and every report names it', as
   t.equal(result.verdict.outcome, 'passed')
   for (const report of [reportText, reportHtml, reportJunit, JSON.stringify])
     t.match(report(result), 'Pod default/a: ready pods went from 1 to 0 (pod a was deleted')
-  t.match(reportHtml(result), 'Passed, but a workload ended worse')
+  t.match(reportHtml(result), /Passed<.*1 workload ended worse/)
 })
 
 t.test('a crash loop from before the run is not blamed on the plan, even if it is up at the start', async (t) => {

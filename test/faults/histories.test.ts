@@ -1,12 +1,13 @@
 /** Histories as clients print them: the reader, the models and the reports. */
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { reportHistoryHtml } from '../../src/faults/report/html.js'
+import { historyReport } from '../../src/faults/report/history-report.js'
 import { HistoryReader } from '../../src/faults/verdicts/histories/history-reader.js'
 import { checkLimits } from '../../src/faults/verdicts/histories/limits.js'
 import { checkLinearizable } from '../../src/faults/verdicts/invariants/linearizable.js'
 import { registerModel } from '../../src/faults/verdicts/invariants/models/register.js'
 import { anomalyLines } from '../../src/faults/verdicts/report/history.js'
+import { htmlOf } from '../../src/faults/verdicts/report/html.js'
 import { noReference, reference } from '../kubernetes/api/reference.js'
 import { check, generate, op, read, workloads } from './history-support.js'
 
@@ -116,7 +117,7 @@ t.test("the reports show the operations, and a client's text stays text", async 
   ])
   const stale = await check('register', [...[1, 2, 3, 4, 5, 6, 7, 8].flatMap((value) => op('write', value)), ...op('read', 1)])
   t.match(anomalyLines(stale.anomaly)[0], /lines 1-2 .*write 1/)
-  const html = reportHistoryHtml('h', result)
+  const html = htmlOf(historyReport('h', result))
   t.match(html, /<rect class="acknowledged".*<rect class="down"/s)
-  t.notMatch(html, /<script>|<b>|<i>/)
+  t.notMatch(html, /<script>|process <b>|<td><b>|<i>/)
 })

@@ -4,8 +4,8 @@
  */
 import t from 'tap'
 import { codeOf } from '../../src/base/errors.js'
-import { reportHtml } from '../../src/faults/report/html.js'
 import type { Cluster } from '../../src/library/index.js'
+import { reportHtml } from '../support/chaos-reports.js'
 import { type Api, apiOf, startCluster } from '../support/cluster.js'
 
 t.setTimeout(240_000)

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { checkApiCall } from '../../src/cluster/threads/control/restrictions.js'
 import { runPlan } from '../../src/faults/nemesis.js'
-import { describeFault } from '../../src/faults/plan/describe-fault.js'
+import { describeFault, describeStep } from '../../src/faults/plan/describe-fault.js'
 import { parseFault } from '../../src/faults/plan/parse-fault.js'
 import { parsePlan } from '../../src/faults/plan/parse-plan.js'
 import { requiredRights } from '../../src/faults/resources/rights.js'
@@ -153,7 +153,25 @@ t.test('faults and operations are described in words', async (t) => {
       target: { selector },
     },
     'drain the nodes in the zone a (hold 2 s; force)': { type: 'drain', zones: 'a', hold: '2s', force: true },
-    'api-error (requests: verb get; code 500)': { type: 'api-error', code: 500, requests: { verb: 'get' } },
+    'reject the requests of the API clients (code 500; verb get)': { type: 'api-error', code: 500, requests: { verb: 'get' } },
   }))
     t.equal(describeFault(parseFault(fault)), words)
+})
+
+t.test('a step says when it starts', async (t) => {
+  const fault = { type: 'out-of-memory', actors: 'store-2' }
+  const steps = [
+    { name: 'a', fault, when: { requests: { verb: 'write' }, count: 3, moment: 'after' } },
+    {
+      name: 'b',
+      fault: { type: 'clog', from: 'store-1', to: 'apiserver' },
+      at: '20ms',
+      for: '1s',
+      when: { actors: 'store-1', event: 'running' },
+    },
+  ]
+  t.same(parsePlan({ name: 'p', duration: '5s', steps }).steps.map(describeStep), [
+    'a when write 3 of the API clients is done, but not answered: exhaust the memory of store-2',
+    'b 20 ms after store-1 starts for 1 s: hold the messages of store-1 to apiserver',
+  ])
 })

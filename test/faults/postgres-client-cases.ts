@@ -56,7 +56,7 @@ const selector = { labelSelectors: labels }
 
 test('a crash and its outage come first in the reports', async (t) => {
   const text = await run({ duration: '13s', steps: [{ name: 'crash', at: '2s', for: '9s', fault: { type: 'pod-failure', selector } }] }, 0)
-  t.match(text, /^Verdict +passed\nApplication operations failed: [1-9].*longest outage: \d\d[\d.]* s; container restarts: 1;/m)
+  t.match(text, /^Application: +operations failed: [1-9].*longest outage: \d\d[\d.]* s; container restarts: 1;/m)
   t.match(readFileSync(join(dir, 'report.html'), 'utf8'), /<b>1<\/b><span>container restarts.*Troupe's own components/s)
 })
 

@@ -22,7 +22,7 @@ test('PostgreSQL needs fsync', async (t) => {
   const { pid } = await up()
   t.teardown(() => sh('troupe down'))
   const passed = await sh(block('PostgreSQL needs fsync', 'sh'))
-  t.match(passed.stdout, /^Verdict +passed/m)
+  t.match(passed.stdout, /^Outcome: passed/m)
   const failed = await sh(block('PostgreSQL needs fsync', 'sh', 1), 6)
   t.match(failed.stdout, /lacks \d+ of \d+ acknowledged adds/)
 

@@ -2,9 +2,7 @@
 import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
 import { parsePlan } from '../../src/faults/plan/parse-plan.js'
-import { reportHtml } from '../../src/faults/report/html.js'
-import { reportJunit } from '../../src/faults/report/junit.js'
-import { reportText } from '../../src/faults/report/text.js'
+import { reportHtml, reportJunit, reportText } from '../support/chaos-reports.js'
 import { scriptedStage } from './scripted-stage.js'
 
 const checks = { http: { type: 'http', url: 'http://127.0.0.1' }, command: { type: 'command', command: ['check'] } }
@@ -95,9 +93,9 @@ t.test('an after check that passes on a retry is in every report, with its outpu
     result.events.filter(({ type }) => type === 'probe'),
     [1, 2, 3].map((n) => ({ ok: n === 3, output: `try\x1b ${n}` })),
   )
-  t.match(reportText(result), /^Output +probe "data".*\n +<b>try {2}2$/m)
+  t.match(reportText(result), /^Output: +probe "data".*\n +<b>try {2}2$/m)
   t.match(reportHtml(result), /<pre>&lt;b&gt;try. 1/)
-  t.match(reportJunit(result), /output of probe &#34;data&#34; after the plan:\n&#60;b&#62;try/)
+  t.match(reportJunit(result), /probe &#34;data&#34; after the plan, last failure:\n(.*\n)? +&#60;b&#62;try/)
 })
 
 t.test('a strict probe is not retried, and successThreshold requires several checks', async (t) => {

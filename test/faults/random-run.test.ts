@@ -64,8 +64,8 @@ t.test('a failing plan is shrunk and replayed, unless it left damage', { timeout
   write('damage.json', { ...common, probes: probe('/dev/null') })
   await up('troupe up --runtime sim --nodes 1 --replicas 1')
   const { stdout } = await sh('troupe chaos run plan.json --shrink-runs 9', 6)
-  t.match(stdout, /^Shrunk +1 of 2 steps.*probe "crashes" failed after the plan\nSteps +culprit at/m)
-  t.match((await sh(/^Replay +(.*)/m.exec(stdout)[1], 6)).stdout, /probe "crashes" failed/)
+  t.match(stdout, /^probe "crashes" failed .*\n(.*\n)*? {2}Faults: +culprit at.*\n {2}\w+: /m)
+  t.match((await sh(/^ {2}Replay: +(.*)/m.exec(stdout)[1], 6)).stdout, /probe "crashes" failed/)
   const { shrunk } = JSON.parse((await sh('troupe chaos run damage.json --shrink-runs 9 --json', 6)).stdout)
   t.match(shrunk, { runs: 1, stopped: /damage/, plan: { steps: { length: 2 } } })
 })
@@ -88,7 +88,7 @@ t.test('troupe chaos check exits with the verdict', { timeout }, async (t) => {
   const { sh, dir, block } = docExamples(t, 'docs/reference/histories.md')
   const good = block('Histories', 'json')
   for (const [text, code, output] of [
-    [good + good, 0, /Verdict +passed/],
+    [good + good, 0, /Outcome: passed/],
     [good + good.replace(/1\}\n$/, '2}\n'), 6, /✗ lines 6-8 +process 1: read → 2/],
     ['', 7, /no operations/],
     [`${good}oops`, 8, /line 5 is not a JSON object/],

@@ -1,7 +1,7 @@
 /** Results say what each line is about, and reports rely on that instead of the wording. */
 import t from 'tap'
 import { symptomsOf } from '../../src/faults/confirmation.js'
-import { reportJunit } from '../../src/faults/report/junit.js'
+import { reportJunit } from '../support/chaos-reports.js'
 import { scriptedStage } from './scripted-stage.js'
 
 function failingProbe(duration: string) {

@@ -2,10 +2,8 @@
 
 import t from 'tap'
 import { troupeVersion } from '../../src/base/version.js'
-import { reportHtml } from '../../src/faults/report/html.js'
-import { reportJunit } from '../../src/faults/report/junit.js'
-import { reportText } from '../../src/faults/report/text.js'
 import { compareEndStates } from '../../src/faults/verdicts/invariants/kubernetes/same-end-state.js'
+import { reportHtml, reportJunit, reportText } from '../support/chaos-reports.js'
 import { startCluster, until } from '../support/cluster.js'
 import { pod, runAround, workload } from './support.js'
 
@@ -44,6 +42,13 @@ test('a lost write fails the run', async (t) => {
   const { verdict } = await runAround(cluster, lose, { workload: { writers: 1 } })
   t.equal(verdict.outcome, 'failed')
   t.match(verdict.reasons.join('\n'), /^lost: chaos-\S+ contains nothing, but \S+ was acknowledged/m)
+})
+
+test('a fault from outside the plan that is still on is reported', async (t) => {
+  const outside = await cluster.chaos.inject({ type: 'clock-skew', actors: 'scheduler', offsetMs: 1 })
+  const { warnings } = await run(plan({ type: 'clock-skew', actors: 'apiserver', offsetMs: 1 }, { duration: '300ms' }))
+  await cluster.chaos.heal(outside.id)
+  t.match(warnings, { length: 1, 0: /^a fault from outside the plan is still on: .*shift the clock of scheduler/ })
 })
 
 test('a step that acts fewer times than asked is reported', async (t) => {

@@ -72,7 +72,11 @@ t.test('study check prints a command that replays its failure, and keeps to a bu
   for (const words of ['--seed 2', '--budget 0', '--budget 1s --schedule +1', '--schedule nothing', '--schedule +999'])
     t.equal((await check(...words.split(' '))).code, 2, words)
   await writeFile(file, `${await readFile(file, 'utf8')}\nfor (;;);`)
-  t.match(await check('--budget', '1ms'), { code: 7, stdout: /^inconclusive: The time budget/, stderr: /^5 s: checking run 1/ })
+  t.match(await check('--budget', '1ms'), {
+    code: 7,
+    stdout: /^Outcome: inconclusive \(The time budget/m,
+    stderr: /^(\d s: checking run 1|The code has been blocked)/,
+  })
 })
 
 t.test('troupe step reads commands from a pipe', { timeout: 120_000 }, async (t) => {

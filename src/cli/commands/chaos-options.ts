@@ -13,6 +13,7 @@ export interface RunOptions extends SearchSettings {
   readonly junit?: string | undefined
   readonly histories?: string
   readonly json?: boolean
+  readonly verbose?: boolean
   readonly seed?: string
   readonly duration?: number
   readonly random?: boolean

@@ -1,35 +1,33 @@
-/** What `troupe chaos run` and `troupe chaos search` do with a result: they write the reports, and shrink a plan that failed. */
+/** What `troupe chaos run` and `troupe chaos search` do with a result: they print it, and write its reports. */
 
 import { access, constants } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { defined } from '../../base/assert.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { makeDirectory } from '../../base/machine/make-directory.js'
-import { shellOf } from '../../base/shell.js'
-import { type LiveShrinkOptions, type Shrunk, shrinkLive } from '../../faults/live-shrink.js'
-import { describeStep } from '../../faults/plan/describe-fault.js'
-import { formatPlan, type Plan } from '../../faults/plan/plan.js'
-import { reportJunit } from '../../faults/report/junit.js'
+import type { Plan } from '../../faults/plan/plan.js'
+import type { FailureContext } from '../../faults/report/failure.js'
+import { runReport } from '../../faults/report/run-report.js'
 import type { ChaosResult } from '../../faults/result.js'
-import { formatDuration } from '../../faults/verdicts/duration.js'
 import { historyFiles } from '../../faults/verdicts/histories/elle.js'
 import { failedStartHtml } from '../../faults/verdicts/report/diagnostics.js'
-import { formatSections } from '../../faults/verdicts/report/parts.js'
-import type { PlanCluster } from '../../finders/chaos/plan-cluster.js'
-import type { OpenSearch } from '../../finders/chaos/search.js'
-import { shrinkRunsDefault } from '../../finders/chaos/settings.js'
-import { type SearchSummary, searchHtml } from '../../finders/chaos/tries/report.js'
-import { replayLine } from '../../finders/replay-line.js'
+import { htmlOf } from '../../faults/verdicts/report/html.js'
+import { junitOf } from '../../faults/verdicts/report/junit.js'
+import type { Report } from '../../faults/verdicts/report/model.js'
+import { type SearchSummary, searchReport, withVerdict } from '../../finders/chaos/tries/report.js'
 import { ifRewritable, writeText } from '../../kernel/trace/drivers/save.js'
+import { printJson } from '../output.js'
+import { clearProgress, note, printReport } from '../report-output.js'
 import type { RunOptions } from './chaos-options.js'
-import { note } from './chaos-progress.js'
+import { fileNameOf, type Saved, shrinkRunsOf, shrunkFileOf } from './chaos-shrink.js'
 
-type Limits = Pick<LiveShrinkOptions, 'signal' | 'isOutOfTime' | 'symptom'>
-
-const shrinkRunsOf = ({ shrinkRuns, shrink, random }: RunOptions): number => shrinkRuns ?? ((shrink ?? random) ? shrinkRunsDefault : 0)
-const fileNameOf = ({ name }: Plan): string => name.replace(/^\W|[^\w.-]/g, '_')
-const shrunkFileOf = ({ savePlan }: RunOptions, plan: Plan): string =>
-  `${savePlan?.replace(/\.(json|ya?ml)$/, '') ?? fileNameOf(plan)}.shrunk.json`
+/** A run, or the run that a search shows. */
+export interface Reported {
+  readonly run: ChaosResult
+  readonly search?: SearchSummary
+  /** The command that replays it, unless it is shrunk. */
+  readonly replay?: string | undefined
+  readonly shrunk?: Saved | undefined
+}
 
 /** Fails before the run instead of after it. */
 export async function checkOutputs(options: RunOptions, plan: Plan): Promise<void> {
@@ -68,102 +66,50 @@ export const failedStartKeeper =
     if (file) note(`The pods, events and logs of this start are in ${file}`)
   }
 
-/** Writes the files that the flags ask for, and the report of a failure whose cluster will not show it later. Resolves with the report's path. */
-export async function writeReports(options: RunOptions, run: ChaosResult, search?: SearchSummary): Promise<string | undefined> {
-  const { report, junit, histories, ephemeral } = options
-  if (report) await writeText(report, searchHtml(run, search))
-  if (junit)
-    await writeText(
-      junit,
-      reportJunit(withVerdict(run, search), search?.shown ? [`The figures below are of one try. ${search.shown}`] : []),
-    )
-  if (histories) await writeHistories(histories, run)
-  const hasEvidence = (run.diagnostics || run.stage === 'sim') && (search ? search.outcome !== 'passed' : ephemeral)
-  return report ?? (hasEvidence ? keepReport(options, run.plan, 'report', searchHtml(run, search)) : undefined)
+function reportOf({ ephemeral, histories }: RunOptions, { run, search, replay, shrunk }: Reported): Report {
+  const flags = search ? '--manifests and without --name' : '--ephemeral and --manifests'
+  const advice = shrunk?.isDamaged && !ephemeral ? `With ${flags}, each run gets a new cluster.` : undefined
+  const context: FailureContext = {
+    shrunk: shrunk && { ...shrunk, advice },
+    replay: shrunk?.replay ?? replay,
+    historyOf: (client) => (histories ? join(histories, `${client}.jsonl`) : "the client's history, which --histories DIR saves"),
+  }
+  return search ? searchReport(run, search, context) : runReport(run, context)
 }
 
-/** Programs read the verdict of a search that did not fail in the same fields as that of a run. */
-function withVerdict(run: ChaosResult, search: SearchSummary | undefined): ChaosResult {
-  if (!search || search.outcome === 'failed') return run
-  const { outcome, reasons, checked, notChecked } = search
-  return { ...run, verdict: { outcome, within: 'safe', reasons }, outcome, checked, notChecked }
+/** Writes the files that the flags ask for, and the report of a failure whose cluster will not show it later. Resolves with the report's path. */
+export async function writeReports(options: RunOptions, reported: Reported): Promise<string | undefined> {
+  const { report: path, junit, histories, ephemeral } = options
+  const { run, search } = reported
+  const report = reportOf(options, reported)
+  if (path) await writeText(path, htmlOf(report))
+  if (junit) await writeText(junit, junitOf(report))
+  if (histories) for (const [name, text] of (run.clients ?? []).flatMap(historyFiles)) await writeText(join(histories, name), text)
+  const hasEvidence = (run.diagnostics || run.stage === 'sim') && (search ? search.outcome !== 'passed' : ephemeral)
+  return path ?? (hasEvidence ? keepReport(options, run.plan, 'report', htmlOf(report)) : undefined)
+}
+
+/**
+ * Writes the reports, shrinks a failure, and prints the result. The reports come first, so that a kill during the shrinking loses nothing,
+ * and are then written again with the fewest steps.
+ */
+export async function conclude(options: RunOptions, reported: Reported, shrink: () => Promise<Saved | undefined>): Promise<void> {
+  const path = await writeReports(options, reported)
+  let shrunk: Saved | undefined
+  try {
+    shrunk = await shrink()
+    const [report, junit] = await Promise.all([path, options.junit].map(ifRewritable))
+    if (shrunk && report) await writeText(report, htmlOf(reportOf(options, { ...reported, shrunk })))
+    if (shrunk && junit) await writeText(junit, junitOf(reportOf(options, { ...reported, shrunk })))
+  } finally {
+    clearProgress()
+    if (options.json) printJson({ ...jsonOf(reported), shrunk })
+    else
+      printReport(reportOf(options, { ...reported, shrunk }), options, [{ title: 'Report', lines: path ? [path] : [], form: 'verbatim' }])
+  }
 }
 
 /** The result as `--json` prints it, without the histories. */
-export function jsonOf(run: ChaosResult, search?: SearchSummary): object {
+function jsonOf({ run, search }: Reported): object {
   return { ...withVerdict(run, search), clients: run.clients?.map(({ history: _saved, ...client }) => client), search }
-}
-
-async function writeHistories(histories: string, result: ChaosResult): Promise<void> {
-  for (const [name, text] of (result.clients ?? []).flatMap(historyFiles)) await writeText(join(histories, name), text)
-}
-
-type Saved = Shrunk & { readonly file: string; readonly replay: string }
-
-/** Without `--json`, it prints what it has found. */
-export async function shrink(options: RunOptions, cluster: PlanCluster, failed: ChaosResult, limits: Limits): Promise<Saved | undefined> {
-  const runsMax = shrinkRunsOf(options)
-  if (failed.verdict.outcome !== 'failed' || runsMax === 0 || failed.plan.steps.length === 0) return undefined
-  note(`Shrinking the plan in at most ${runsMax} runs. Ctrl-C keeps the smallest one so far.`)
-  const run = async (plan: Plan): Promise<ChaosResult> => {
-    const result = await cluster.run(plan, { mayIdle: true, onEvent: () => {} })
-    const steps = plan.steps.map(({ name, forMs }) => (forMs === undefined ? name : `${name} for ${formatDuration(forMs)}`))
-    note(`  ${steps.join(', ') || 'no faults'}: ${result.verdict.outcome}`)
-    return result
-  }
-  const file = shrunkFileOf(options, failed.plan)
-  const save = (plan: Plan): Promise<void> => writeText(file, `${formatPlan(plan)}\n`)
-  await save(failed.plan)
-  const shrunk = await shrinkLive(failed, { run, isFresh: cluster.isFresh, runsMax, onSmaller: save, ...limits })
-  await save(shrunk.plan)
-  const saved = { ...shrunk, file, replay: replayCommand(options, file) }
-  if (!options.json) process.stdout.write(`${describeShrunk(options, failed.plan, saved)}\n`)
-  return saved
-}
-
-/** As shrink(), for the simulated run that failed with the plan `failed`. The file is named after `base`, the plan of the search. */
-export async function shrinkSimulated(opened: OpenSearch<RunOptions>, base: Plan, failed: Plan): Promise<Saved | undefined> {
-  const { settings: options } = opened
-  if (shrinkRunsOf(options) === 0) return undefined
-  note('Shrinking the simulated run. Ctrl-C keeps the smallest one so far.')
-  const { spec, shrunk } = defined(await opened.shrinkSimulated(options.shrinkRuns), 'a simulated failure with a plan can be shrunk')
-  const file = shrunkFileOf(options, base)
-  await writeText(file, `${formatPlan(shrunk.plan)}\n`)
-  const shell = shellOf(process)
-  const replay = replayLine({ ...spec, plan: undefined }, shell) + (spec.plan ? ` --plan ${shell.word(file)}` : '')
-  const saved = { ...shrunk, file, replay }
-  if (!options.json) process.stdout.write(`${describeShrunk(options, failed, saved)}\n`)
-  return saved
-}
-
-function replayCommand(options: RunOptions, file: string): string {
-  const { ephemeral, name = '', nodes = 1, apiServers, runtime, powerLoss, clientNode, manifests = [] } = options
-  const fresh = [
-    '--ephemeral',
-    '--nodes',
-    String(nodes),
-    '--runtime',
-    runtime ?? 'sim',
-    ...(apiServers ? ['--api-servers', String(apiServers)] : []),
-    ...(powerLoss ? ['--power-loss'] : []),
-    ...(clientNode ? ['--client-node'] : []),
-    ...manifests.flatMap((path) => ['--manifests', path]),
-  ]
-  return ['troupe', 'chaos', 'run', file, ...(ephemeral ? fresh : ['--name', name])].map(shellOf(process).word).join(' ')
-}
-
-function describeShrunk(
-  { ephemeral, budget }: RunOptions,
-  original: Plan,
-  { plan, symptom, runs, stopped, isDamaged, replay }: Saved,
-): string {
-  const isSmaller = plan !== original
-  const summary = `${plan.steps.length} of ${original.steps.length} steps after ${runs} ${runs === 1 ? 'run' : 'runs'}, with the symptom: ${symptom}`
-  const flags = budget ? '--manifests and without --name' : '--ephemeral and --manifests'
-  const advice = isDamaged && !ephemeral ? [`With ${flags}, each run gets a new cluster.`] : []
-  return formatSections({
-    [isSmaller || !stopped ? 'Shrunk' : 'Not shrunk']: [summary, ...(stopped ? [`Stopped: ${stopped}.`] : []), ...advice],
-    Steps: plan.steps.map(describeStep),
-    Replay: [replay],
-  })
 }

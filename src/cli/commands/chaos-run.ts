@@ -2,17 +2,17 @@
 
 import { describeStep } from '../../faults/plan/describe-fault.js'
 import { formatPlan, type Plan } from '../../faults/plan/plan.js'
-import { reportText } from '../../faults/report/text.js'
 import { formatSections } from '../../faults/verdicts/report/parts.js'
 import type { PlanCluster } from '../../finders/chaos/plan-cluster.js'
 import { ephemeralCluster } from '../../finders/chaos/temporary-cluster.js'
 import { writeText } from '../../kernel/trace/drivers/save.js'
 import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { runningCluster } from '../local-clusters/running-plan-cluster.js'
-import { print } from '../output.js'
+import { note } from '../report-output.js'
 import { checkRunFlags, type RunOptions } from './chaos-options.js'
-import { note, printProgress } from './chaos-progress.js'
-import { checkOutputs, failedStartKeeper, jsonOf, shrink, writeReports } from './chaos-results.js'
+import { printProgress } from './chaos-progress.js'
+import { checkOutputs, conclude, failedStartKeeper } from './chaos-results.js'
+import { replayCommand, shrink } from './chaos-shrink.js'
 import { basePlan, interruption } from './chaos-start.js'
 
 /** The exit code reflects the verdict of the first run. */
@@ -35,15 +35,24 @@ export async function run(options: RunOptions & { readonly name: string }, path:
       return exitCodes.ok
     }
     const result = await cluster.run(plan, { mayIdle: false, onEvent: printProgress })
-    const report = await writeReports(options, result)
-    if (!options.json) process.stdout.write(`${reportText(result, report)}\n`)
-    const shrunk = await shrink(options, cluster, result, { signal: interrupt })
-    if (options.json) print({ ...jsonOf(result), shrunk }, true, String)
+    await conclude(options, { run: result, replay: replayOf(options, plan, path) }, () =>
+      shrink(options, cluster, result, { signal: interrupt }),
+    )
     const { outcome } = result.verdict
     return outcome === 'aborted' ? exitCodes.violated : exitCodeByOutcome[outcome]
   } finally {
     await cluster.close()
   }
+}
+
+/** A generated plan can be replayed only from a file. */
+function replayOf(options: RunOptions, { seed, durationMs }: Plan, path: string | undefined): string | undefined {
+  if (options.random) return options.savePlan && replayCommand(options, options.savePlan)
+  const overrides = [
+    ...(options.seed === undefined ? [] : ['--seed', seed]),
+    ...(options.duration === undefined ? [] : ['--duration', `${durationMs}ms`]),
+  ]
+  return path && replayCommand(options, path, overrides)
 }
 
 /** A search of actor faults has two API servers, and the plans that it saves must run without further flags. */

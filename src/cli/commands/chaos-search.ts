@@ -1,11 +1,12 @@
 /** `troupe chaos search`: prints a search's progress and result, and writes its files. */
 import { formatPlan } from '../../faults/plan/plan.js'
-import { reportHtml } from '../../faults/report/html.js'
+import { runReport } from '../../faults/report/run-report.js'
 import type { ChaosResult } from '../../faults/result.js'
+import { htmlOf } from '../../faults/verdicts/report/html.js'
 import { count, formatSections } from '../../faults/verdicts/report/parts.js'
 import { type OpenSearch, withSearch } from '../../finders/chaos/search.js'
 import { withDefaultBudget, withTryDurations } from '../../finders/chaos/settings.js'
-import { type SearchSummary, searchText } from '../../finders/chaos/tries/report.js'
+import type { SearchSummary } from '../../finders/chaos/tries/report.js'
 import type { SearchResult } from '../../finders/chaos/tries/run.js'
 import { failureOf } from '../../finders/chaos/tries/simulation.js'
 import type { ChaosSearchProgress } from '../../finders/chaos/types.js'
@@ -13,9 +14,11 @@ import { ifRewritable, writeText } from '../../kernel/trace/drivers/save.js'
 import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { runningCluster } from '../local-clusters/running-plan-cluster.js'
 import { print } from '../output.js'
+import { note, showProgress } from '../report-output.js'
 import { checkSearchFlags, type RunOptions } from './chaos-options.js'
-import { note, printProgress } from './chaos-progress.js'
-import { checkOutputs, failedStartKeeper, jsonOf, keepReport, shrink, shrinkSimulated, writeReports } from './chaos-results.js'
+import { printProgress } from './chaos-progress.js'
+import { checkOutputs, conclude, failedStartKeeper, keepReport, writeReports } from './chaos-results.js'
+import { replayCommand, type Saved, shrink, shrinkSimulated } from './chaos-shrink.js'
 import { basePlan, interruption } from './chaos-start.js'
 
 const minutesOf = (ms: number): string => `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1_000) % 60).padStart(2, '0')}`
@@ -41,7 +44,7 @@ export async function search(flags: RunOptions, path: string | undefined): Promi
       onProgress: (progress) => printSearchProgress(options, progress),
       onFailedStart: failedStartKeeper(options, base),
       async onOtherFailure(run) {
-        const file = await keepReport(options, run.plan, `failure-${++failures}`, reportHtml(run))
+        const file = await keepReport(options, run.plan, `failure-${++failures}`, htmlOf(runReport(run)))
         if (file) note(`The report of this run is in ${file}`)
       },
     },
@@ -49,10 +52,12 @@ export async function search(flags: RunOptions, path: string | undefined): Promi
   )
 }
 
+/** A terminal shows each step in its one line of progress. A log gets the steps only with --verbose. */
 function printSearchProgress(options: RunOptions, { type, message, spentMs, try: number, event }: ChaosSearchProgress): void {
   const label = number === undefined ? '' : `(try ${number}) `
-  if (event) printProgress(event, label)
-  else note(type === 'notice' ? message : `[${spentOf(options, spentMs)}] ${label}${message}`)
+  if (type === 'notice') note(message)
+  else if (!event || process.stderr.isTTY) showProgress(`[${spentOf(options, spentMs)}] ${label}${message}`)
+  else if (options.verbose) printProgress(event, label)
 }
 
 async function listPlans(opened: OpenSearch<RunOptions>): Promise<number> {
@@ -68,28 +73,27 @@ async function listPlans(opened: OpenSearch<RunOptions>): Promise<number> {
 async function searchAndReport(opened: OpenSearch<RunOptions>): Promise<number> {
   const { settings: options, cluster, limits } = opened
   const { run, summary, found } = await opened.run((soFar) => saveSoFar(options, soFar))
-  const report = await save(options, run, summary)
-  if (!options.json)
-    process.stdout.write(
-      `${searchText(found, spentOf(options, summary.searchMs))}\n${report ? `${formatSections({ Report: [report] })}\n` : ''}`,
-    )
-  const symptom = found.tries.at(-1)?.symptom
-  const failedPlan = failureOf(found.simulation)?.plan
-  const shrinkFailure = () =>
-    failedPlan ? shrinkSimulated(opened, run.plan, failedPlan) : shrink(options, cluster, run, { ...limits, symptom })
-  const shrunk = found.outcome === 'failed' ? await shrinkFailure() : undefined
-  if (options.json) print({ ...jsonOf(run, summary), shrunk }, true, String)
+  const isSimulated = failureOf(found.simulation)?.plan !== undefined
+  const shrinkFailure = async (): Promise<Saved | undefined> => {
+    if (found.outcome !== 'failed') return undefined
+    return isSimulated
+      ? shrinkSimulated(opened, run.plan)
+      : shrink(options, cluster, run, { ...limits, symptom: found.tries.at(-1)?.symptom })
+  }
+  await savePlanOf(options, run, summary)
+  const replay = options.savePlan && !isSimulated ? replayCommand(options, options.savePlan) : undefined
+  await conclude(options, { run, search: summary, replay }, shrinkFailure)
   return exitCodeByOutcome[found.outcome]
 }
 
-async function save(options: RunOptions, run: ChaosResult, summary: SearchSummary): Promise<string | undefined> {
-  const plan = failureOf(summary.simulation)?.plan ?? run.plan
-  if (summary.shown && options.savePlan) await writeText(options.savePlan, `${formatPlan(plan)}\n`)
-  return writeReports(options, run, summary)
+async function savePlanOf({ savePlan }: RunOptions, run: ChaosResult, { simulation, shown }: SearchSummary): Promise<void> {
+  if (shown && savePlan) await writeText(savePlan, `${formatPlan(failureOf(simulation)?.plan ?? run.plan)}\n`)
 }
 
 /** Saves the result so far to the files that can be written again. */
 async function saveSoFar(options: RunOptions, { run, ...summary }: SearchResult): Promise<void> {
   const [report, junit, savePlan] = await Promise.all([options.report, options.junit, options.savePlan].map(ifRewritable))
-  if (run) await save({ ...options, report, junit, savePlan }, run, summary)
+  if (!run) return
+  await savePlanOf({ ...options, savePlan }, run, summary)
+  await writeReports({ ...options, report, junit }, { run, search: summary })
 }

@@ -4,9 +4,9 @@ import { parsePlan } from '../../faults/plan/parse-plan.js'
 import type { Plan } from '../../faults/plan/plan.js'
 import { readSavedSearch } from '../../finders/chaos/resume.js'
 import { emptyPlan, newSeed } from '../../finders/chaos/settings.js'
+import { note } from '../report-output.js'
 import { readPlan } from './chaos.js'
 import type { RunOptions } from './chaos-options.js'
-import { note } from './chaos-progress.js'
 
 /** The user's plan with the seed and duration of the flags. It has no steps if they are to be generated. */
 export async function basePlan({ seed, duration, random, resume }: RunOptions, path: string | undefined): Promise<Plan> {

@@ -3,27 +3,25 @@
 import { dirname, extname, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { producerOf } from '../../base/version.js'
 import { faultCatalog, faultTypes } from '../../faults/catalog.js'
 import { parsePlanText, parseWrittenPlan } from '../../faults/plan/parse-plan.js'
 import { formatPlan, type Plan, parseWarnings, summarize } from '../../faults/plan/plan.js'
 import { inPlanFile } from '../../faults/plan/plan-reader.js'
-import { reportHistoryHtml } from '../../faults/report/html.js'
-import { describeLoss } from '../../faults/report/loss.js'
+import { historyReport } from '../../faults/report/history-report.js'
 import { checkHistory } from '../../faults/verdicts/histories/check-history.js'
 import { formatForElle } from '../../faults/verdicts/histories/elle.js'
 import { HistoryReader } from '../../faults/verdicts/histories/history-reader.js'
 import { checkLimits, historyMiBMax } from '../../faults/verdicts/histories/limits.js'
 import { isTransactional, type ModelName } from '../../faults/verdicts/histories/signatures.js'
-import { anomalyLines, describeCounts } from '../../faults/verdicts/report/history.js'
-import { formatSections, without } from '../../faults/verdicts/report/parts.js'
+import { htmlOf } from '../../faults/verdicts/report/html.js'
 import type { FaultKind } from '../../faults/vocabulary.js'
 import { writeText } from '../../kernel/trace/drivers/save.js'
 import { readTextFile } from '../../kubernetes/client/drivers/user-file.js'
 import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { registrationOf } from '../local-clusters/registry.js'
 import { call } from '../local-clusters/socket/call.js'
-import { print, table } from '../output.js'
+import { print, printJson, table } from '../output.js'
+import { printReport } from '../report-output.js'
 import { withManifests } from './plan-manifests.js'
 
 interface ChaosOptions {
@@ -37,6 +35,7 @@ interface CheckOptions {
   readonly maxSteps?: number
   readonly elle?: string
   readonly report?: string
+  readonly verbose?: boolean
   readonly json?: boolean
 }
 
@@ -54,23 +53,15 @@ function readHistory(path: string, model: ModelName): HistoryReader {
 }
 
 /** Checks a saved history. The exit code reflects the outcome. */
-export async function check({ model, maxSteps, elle, report, json = false }: CheckOptions, path: string): Promise<number> {
+export async function check({ model, maxSteps, elle, report, json, verbose }: CheckOptions, path: string): Promise<number> {
   if (elle && !isTransactional(model)) throw new CodedError('InvalidOption', '--elle needs the model list-append or rw-register')
   const history = readHistory(path, model)
   const result = await checkHistory(history, { stepsMax: maxSteps })
   if (elle) await writeText(elle, formatForElle(history))
-  if (report) await writeText(report, reportHistoryHtml(path, result, history))
-  print(result, json, ({ outcome, reasons, anomaly, loss, checked, notChecked }) =>
-    formatSections({
-      History: [`${path}: ${describeCounts(result)}`],
-      Verdict: [outcome, ...(loss ? [describeLoss(loss)] : []), ...reasons],
-      Operations: anomaly && anomalyLines(anomaly),
-      Checked: checked,
-      'Not checked': without(notChecked, reasons),
-      Version: [producerOf(result)],
-      Report: report ? [report] : [],
-    }),
-  )
+  const shown = historyReport(path, result, history)
+  if (report) await writeText(report, htmlOf(shown))
+  if (json) printJson(result)
+  else printReport(shown, { verbose }, [{ title: 'Report', lines: report ? [report] : [], form: 'verbatim' }])
   return exitCodeByOutcome[result.outcome]
 }
 

@@ -7,7 +7,7 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import { makeDirectory } from '../../base/machine/make-directory.js'
 import { isInGitHubActions, writeWorkflowCommands } from '../../base/platform/workflow-commands.js'
 import { gitRootOf } from '../../finders/manifests/gitops/drivers/git.js'
-import type { ManifestReportOptions } from '../../finders/manifests/report/text.js'
+import { type ManifestReportOptions, manifestReportHtml, manifestReportJunit } from '../../finders/manifests/report/formats.js'
 import type { ManifestResult } from '../../finders/manifests/types.js'
 import { printable } from '../../kubernetes/why/format.js'
 
@@ -83,9 +83,9 @@ export async function writeReports(
     writeWorkflowCommands((await import('../../finders/manifests/report/annotations.js')).manifestAnnotations(result, placed))
   if (!junit && !report && !sarif) return
   const { writeText } = await import('../../kernel/trace/drivers/save.js')
-  if (junit) await writeText(junit, (await import('../../finders/manifests/report/junit.js')).manifestReportJunit(result, options))
+  if (junit) await writeText(junit, manifestReportJunit(result, options))
   if (sarif) await writeText(sarif, (await import('../../finders/manifests/report/sarif.js')).manifestReportSarif(result, placed))
   if (!report) return
-  await writeText(report, (await import('../../finders/manifests/report/html.js')).manifestReportHtml(result, options))
+  await writeText(report, manifestReportHtml(result, options))
   process.stderr.write(`Report: ${printable(report)}\n`)
 }

@@ -9,7 +9,7 @@ import { manifestMiBMax, type ReadOptions, readPath, readText } from '../../clus
 import { SecretValues } from '../../faults/verdicts/secrets.js'
 import { type CheckManifestsOptions, checkManifestSource } from '../../finders/manifests/drivers/manifest-check.js'
 import { type Caller, chartsIn } from '../../finders/manifests/drivers/manifest-input.js'
-import { manifestReportText } from '../../finders/manifests/report/text.js'
+import { manifestReport } from '../../finders/manifests/report/report.js'
 import { apiServerFlags } from '../../finders/manifests/served-apis.js'
 import type { Manifest, ManifestFinding, ManifestResult } from '../../finders/manifests/types.js'
 import { readTextStream } from '../../kubernetes/client/drivers/user-file.js'
@@ -17,7 +17,8 @@ import { invalidManifest } from '../../kubernetes/client/manifest-objects.js'
 import { splitArguments } from '../../kubernetes/flags/parse.js'
 import { printable } from '../../kubernetes/why/format.js'
 import { exitCodeByOutcome } from '../exit-codes.js'
-import { print } from '../output.js'
+import { printJson } from '../output.js'
+import { clearProgress, printReport, showProgress } from '../report-output.js'
 import { prepareReports, type ReportFlags, writeReports } from './check-reports.js'
 
 interface ManifestFlags extends CheckManifestsOptions, ReportFlags {
@@ -25,6 +26,7 @@ interface ManifestFlags extends CheckManifestsOptions, ReportFlags {
   readonly upgradeTo?: readonly string[]
   readonly accepted?: string
   readonly json?: boolean
+  readonly verbose?: boolean
   readonly kubeApiserverArg?: readonly string[]
 }
 
@@ -68,7 +70,7 @@ async function run(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): 
       { read, nameOf: flagOf, loadRecorder },
       secrets,
     )
-    const result = await checking.finally(() => process.stderr.isTTY && showProgress(''))
+    const result = await checking.finally(clearProgress)
     // The reports contain a replay command that repeats these flags, so secrets in their values are masked.
     const [set, setString, upgradeSet] = [flags.set, flags.setString, flags.upgradeSet].map((pairs) =>
       pairs?.map((pair) => secrets.mask(pair)),
@@ -103,11 +105,6 @@ async function readStandardInput({ signal, counter }: ReadOptions): Promise<Mani
   return manifests
 }
 
-function showProgress(message: string): void {
-  const { stderr } = process
-  stderr.write(stderr.isTTY ? `\r\x1b[2K${printable(message).slice(0, (stderr.columns || 80) - 1)}` : `${printable(message)}\n`)
-}
-
 async function writeResult(flags: ManifestFlags, result: ManifestResult): Promise<void> {
   const { json = false } = flags
   const replayOf = (finding: ManifestFinding): string => replayCommand(flags, finding)
@@ -115,7 +112,8 @@ async function writeResult(flags: ManifestFlags, result: ManifestResult): Promis
   const options = { replayOf, replayHint }
   const withCommand = (finding: ManifestFinding): object => ({ ...finding, timeline: undefined, replayCommand: replayOf(finding) })
   const lists = { findings: result.findings.map(withCommand), notes: result.notes.map(withCommand) }
-  print({ ...result, ...lists, timelines: undefined, replayHint }, json, () => manifestReportText(result, options))
+  if (json) printJson({ ...result, ...lists, timelines: undefined, replayHint })
+  else printReport(manifestReport(result, options), flags)
   await writeReports(flags, result, options)
 }
 

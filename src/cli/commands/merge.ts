@@ -4,11 +4,10 @@ import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
 import { formatPlan } from '../../faults/plan/plan.js'
-import { reportJunit } from '../../faults/report/junit.js'
-import { formatDuration } from '../../faults/verdicts/duration.js'
-import { formatSections } from '../../faults/verdicts/report/parts.js'
+import { htmlOf } from '../../faults/verdicts/report/html.js'
+import { junitOf } from '../../faults/verdicts/report/junit.js'
 import { mergeSearches, readSearchReport } from '../../finders/chaos/shards.js'
-import { searchHtml, searchText } from '../../finders/chaos/tries/report.js'
+import { searchReport } from '../../finders/chaos/tries/report.js'
 import { failureOf } from '../../finders/chaos/tries/simulation.js'
 import type { ChaosSearchReport } from '../../finders/chaos/types.js'
 import { mergeHunts } from '../../finders/hunt/search/shards.js'
@@ -18,7 +17,8 @@ import { writeText } from '../../kernel/trace/drivers/save.js'
 import { unreadable } from '../../kubernetes/client/drivers/user-file.js'
 import { exitCodeByOutcome } from '../exit-codes.js'
 import { HuntOutput } from '../hunt-output.js'
-import { print } from '../output.js'
+import { printJson } from '../output.js'
+import { printReport } from '../report-output.js'
 import { makeFolders } from './hunt.js'
 
 interface MergeFlags {
@@ -94,9 +94,16 @@ async function reportSearch(flags: MergeFlags & { readonly report: string }, sha
   ]
   const fileOf = (i: number): string => join(out, `finding-${i + 1}.json`)
   for (const [i, plan] of plans.entries()) await writeText(fileOf(i), `${plan}\n`)
-  await writeText(report, searchHtml(merged, search))
-  if (junit) await writeText(junit, reportJunit(merged, search.shown ? [`The figures below are of one try. ${search.shown}`] : []))
-  const files = formatSections({ Report: [report], Plans: plans.map((_, i) => fileOf(i)) })
-  print(merged, json, () => `${searchText({ ...search, run: merged }, formatDuration(search.searchMs))}\n${files}`)
+  const shown = searchReport(merged, search, { shrunk: merged.shrunk })
+  await writeText(report, htmlOf(shown))
+  if (junit) await writeText(junit, junitOf(shown))
+  const files = { Plans: plans.map((_, i) => fileOf(i)), Report: [report] }
+  if (json) printJson(merged)
+  else
+    printReport(
+      shown,
+      flags,
+      Object.entries(files).map(([title, lines]) => ({ title, lines, form: 'verbatim' })),
+    )
   return exitCodeByOutcome[search.outcome]
 }

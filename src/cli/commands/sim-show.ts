@@ -2,56 +2,97 @@
 
 import type { Assessment } from '../../base/obligations.js'
 import { shellOf } from '../../base/shell.js'
-import { troupeVersion } from '../../base/version.js'
+import { producerOf, troupeVersion } from '../../base/version.js'
 import { type Coverage, missing } from '../../cluster/sim/coverage.js'
 import type { RunResult, RunSpec } from '../../cluster/sim/run.js'
 import { hasCrashed, hasFailed } from '../../cluster/sim/tally.js'
+import type { Block, Report, ReportProblem } from '../../faults/verdicts/report/model.js'
+import { without } from '../../faults/verdicts/report/parts.js'
+import { blockLines, problemLines, textOf } from '../../faults/verdicts/report/text.js'
 import { replayLine } from '../../finders/replay-line.js'
 import { print, table } from '../output.js'
+import { note, textOptionsFor } from '../report-output.js'
 
 export interface CompletedRun {
   readonly spec: RunSpec
   readonly result: RunResult
 }
 
-export function show({ spec, result }: CompletedRun, json: boolean): void {
+interface OutputFlags {
+  readonly json?: boolean | undefined
+  readonly verbose?: boolean | undefined
+  readonly shrink?: boolean | undefined
+}
+
+/** Prints one run: a failure as a problem of the report, and any other run as a line with its remarks. */
+export function show(completed: CompletedRun, json: boolean): void {
+  const { result } = completed
   const { coverage: _, goals: __, ...shown } = result
-  const isFailed = hasFailed(result)
-  print(shown, json, ({ seed, hash, events, virtualMs, message, strategy, about, faults, judged }) =>
-    [
-      `seed ${seed}  ${verdictOf(result)}  hash ${hash}  ${events} events  ${(virtualMs / 1000).toFixed(3)} s virtual${
-        judged === undefined ? '' : `  ${judged} operations checked`
-      }${spec.strategy === strategy && !strategy.startsWith('directed') ? '' : `  ${strategy}`}${about === undefined ? '' : `  ${about}`}`,
-      ...(isFailed ? [message] : []),
-      ...(result.explanation ?? []),
-      ...remarksOn(result),
-      ...(isFailed && faults ? [`faults: ${faults}`] : []),
-      ...(isFailed && (spec.skip || result.plan) ? remainingOf(result, spec.skip) : []),
-      ...(isFailed || hasCrashed(result) ? [`replay: ${replayLine(spec, shellOf(process))}`] : []),
-    ].join('\n'),
+  const options = textOptionsFor(process.stdout, true)
+  const about = { title: 'Faults', lines: result.about === undefined ? [] : [result.about] }
+  const remarks = [about, ...remarkBlocks(result), ...(hasCrashed(result) ? [replayBlock(completed)] : [])]
+  print(shown, json, () =>
+    (hasFailed(result) ? problemLines(problemOf(completed), options) : [runLine(completed), ...blockLines(remarks, '  ', options)]).join(
+      '\n',
+    ),
   )
 }
 
+function problemOf(completed: CompletedRun): ReportProblem {
+  const { spec, result } = completed
+  const [headline = '', ...evidence] = result.message.split('\n')
+  return {
+    status: 'failed',
+    headline,
+    blocks: [
+      { title: 'Faults', lines: [result.about ?? result.faults ?? []].flat() },
+      ...(spec.skip || result.plan ? remainingOf(result, spec.skip) : []),
+      { title: 'Steps', lines: result.explanation, form: 'aligned' },
+      { title: 'Evidence', lines: evidence, form: 'aligned' },
+      ...remarkBlocks(result),
+      { title: 'Run', lines: [runLine(completed)], form: 'verbatim' },
+      replayBlock(completed),
+    ],
+  }
+}
+
+function runLine({ spec, result }: CompletedRun): string {
+  const { seed, hash, events, virtualMs, strategy, judged } = result
+  return [
+    `seed ${seed}  ${verdictOf(result)}  hash ${hash}  ${events} events  ${(virtualMs / 1000).toFixed(3)} s virtual`,
+    ...(judged === undefined ? [] : [`${judged} operations checked`]),
+    ...(spec.strategy === strategy && !strategy.startsWith('directed') ? [] : [strategy]),
+  ].join('  ')
+}
+
+const replayBlock = ({ spec }: CompletedRun): Block => ({ title: 'Replay', lines: [replayLine(spec, shellOf(process))], form: 'verbatim' })
+
 /** Lists the scenario's own faults that `skip` has left. The generated requests are many, so they are listed only if there is a `skip`. */
-function remainingOf({ injected, requests = [] }: RunResult, skip: readonly number[] | undefined): string[] {
+function remainingOf({ injected, requests = [] }: RunResult, skip: readonly number[] | undefined): Block[] {
   if (!injected) return []
   const remaining = (isRequest: boolean): string[] =>
     injected.filter((_, i) => !skip?.includes(i + 1) && requests.includes(i + 1) === isRequest)
-  return [`faults: ${remaining(false).join(', ') || 'none'}`, ...(skip ? remaining(true) : []).map((request) => `request: ${request}`)]
+  return [
+    { title: 'Injected', lines: [remaining(false).join(', ') || 'none'] },
+    { title: 'Requests', lines: skip ? remaining(true) : [], form: 'verbatim' },
+  ]
 }
 
-/** A seed replays only in the version that printed it. */
-export const versionLine = `Version: Troupe ${troupeVersion}`
-
-/** Prints what a run or a search covered. It goes to stderr, because stdout has one entry for each run. */
-export function showAssessment({ outcome, checked, notChecked, hidden }: Assessment, json: boolean): void {
-  const lines = [
-    ...checked.map((line) => `Checked: ${line}`),
-    ...notChecked.map((line) => `Not checked: ${line}`),
-    versionLine,
-    `Outcome: ${outcome}`,
-  ]
-  process.stderr.write(`${json ? JSON.stringify({ outcome, checked, notChecked, hidden, troupeVersion }) : lines.join('\n')}\n`)
+/** Prints what a run or a search covered. It goes to stderr, because stdout has the entries of the runs. */
+export function showAssessment(assessment: Assessment, { json, verbose, shrink }: OutputFlags, summary: string, speed?: string): void {
+  const { outcome, checked, notChecked, hidden } = assessment
+  const reasons = outcome === 'inconclusive' ? notChecked.slice(0, 1) : []
+  const report: Report = {
+    ...{ title: 'troupe sim', outcome, summary, problems: [], reasons, checked, notChecked: without(notChecked, reasons) },
+    sections: [{ title: 'Speed', lines: speed ? [speed] : [], linesMax: 0 }],
+    producer: producerOf({ troupeVersion }),
+  }
+  const hint = outcome === 'failed' && !shrink ? '--shrink looks for the fewest steps' : undefined
+  note(
+    json
+      ? JSON.stringify({ outcome, checked, notChecked, hidden, troupeVersion })
+      : textOf(report, { ...textOptionsFor(process.stderr, verbose), hint }),
+  )
 }
 
 function verdictOf(result: RunResult): string {
@@ -61,17 +102,15 @@ function verdictOf(result: RunResult): string {
   return result.hasIdleFault ? 'ok, but a fault never took effect' : 'ok'
 }
 
-/** One line for each crash that the message does not name, each warning, and each thing that was not checked. */
-export function remarksOn({ message = '', crashes = [], warnings = [], unchecked = [] }: Partial<RunResult>): string[] {
+/** Each crash that the message does not name, each warning, and each thing that was not checked. */
+export function remarkBlocks({ message = '', crashes = [], warnings, unchecked }: Partial<RunResult>): Block[] {
+  const unnamed = crashes.filter(({ fatal }) => !(fatal && message))
+  const describe = ({ actor, message, count, expected }: (typeof crashes)[number]): string =>
+    `${actor}${count > 1 ? ` (${count} times)` : ''}${expected ? ', as expected' : ''}: ${message}`
   return [
-    ...crashes
-      .filter(({ fatal }) => !(fatal && message))
-      .map(
-        ({ actor, message, count, expected }) =>
-          `${expected ? 'expected ' : ''}crash: ${actor}${count > 1 ? ` (${count} times)` : ''}: ${message}`,
-      ),
-    ...warnings.map((warning) => `warning: ${warning}`),
-    ...unchecked.map((reason) => `not checked: ${reason}`),
+    { title: 'Crash', lines: unnamed.map(describe) },
+    { title: 'Warning', lines: warnings },
+    { title: 'Not checked', lines: unchecked },
   ]
 }
 

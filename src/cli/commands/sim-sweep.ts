@@ -9,6 +9,7 @@ import type { RunResult, RunSpec } from '../../cluster/sim/run.js'
 import { hasCrashed, hasFailed } from '../../cluster/sim/tally.js'
 import { jobsEntry } from '../../cluster/threads/topology/entries.js'
 import { replayLine } from '../../finders/replay-line.js'
+import { clearProgress, showFrequentProgress } from '../report-output.js'
 import type { CompletedRun } from './sim-show.js'
 
 export interface SweepOptions {
@@ -28,13 +29,13 @@ export interface SweepResult {
   readonly coverage: Coverage | undefined
   /** Whether Ctrl-C ended the sweep early. */
   readonly interrupted: boolean
+  /** Such as '100 seeds in 9.5 s: 0 failed'. */
+  readonly summary: string
+  readonly speed: string
 }
 
 /** How many runs per thread may start ahead of the next one to report, so that one slow run does not leave the other threads idle. */
 const aheadMax = 32
-
-/** The interval between progress lines when stderr is not a terminal. */
-const progressEveryMs = 10_000
 
 export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions): Promise<SweepResult> {
   const threads = Math.min(availableParallelism(), of ?? Number.POSITIVE_INFINITY)
@@ -49,7 +50,6 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
   process.once('SIGINT', interrupt)
   const startedAt = performance.now()
   const failed: CompletedRun[] = []
-  const progress = createProgress(what, of)
   let coverage: Coverage | undefined
   let runs = 0
   let inconclusive = 0
@@ -70,10 +70,10 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
       virtualMs += result.virtualMs
       if (result.judged !== undefined) judged = (judged ?? 0) + result.judged
       if (result.coverage) coverage = coverage ? mergeCoverage(coverage, result.coverage) : result.coverage
-      progress.clear()
+      clearProgress()
       onRun(completed)
       if (hasFailed(result)) failed.push(completed)
-      progress.show(runs, failed.length)
+      showFrequentProgress(`${runs}${of === undefined ? '' : ` of ${of}`} ${what}, ${failed.length} failed`)
       if (failed.length > 0 && untilFail) break
     }
   } catch (error) {
@@ -82,7 +82,7 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
     // Cancel the runs that are still in flight.
     cancel.abort()
     process.off('SIGINT', interrupt)
-    progress.clear()
+    clearProgress()
     await pool.close()
   }
   const seconds = (performance.now() - startedAt) / 1000
@@ -91,11 +91,11 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
     ...(inconclusive > 0 ? [`${inconclusive} inconclusive`] : []),
     ...(crashed > 0 ? [`${crashed} with a crashed actor`] : []),
   ]
-  process.stderr.write(
-    `${interrupted ? 'Interrupted after ' : ''}${runs} ${what} in ${seconds.toFixed(1)} s: ${counts.join(', ')}; ${Math.round((runs * 60) / seconds)} ${what}/min, ` +
-      `${Math.round(events / seconds)} events/s, ${(virtualMs / 1000 / seconds).toFixed(1)} simulated seconds per second${judged === undefined ? '' : `, ${judged} operations checked`}\n`,
-  )
-  return { failed, runs, coverage, interrupted }
+  const summary = `${interrupted ? 'Interrupted after ' : ''}${runs} ${what} in ${seconds.toFixed(1)} s: ${counts.join(', ')}`
+  const speed =
+    `${Math.round((runs * 60) / seconds)} ${what}/min, ${Math.round(events / seconds)} events/s, ` +
+    `${(virtualMs / 1000 / seconds).toFixed(1)} simulated seconds per second${judged === undefined ? '' : `, ${judged} operations checked`}`
+  return { failed, runs, coverage, interrupted, summary, speed }
 }
 
 /** Names the run whose thread ended, as by process.exit(), an uncaught exception or a full heap. */
@@ -105,27 +105,9 @@ const lost =
     if (codeOf(error) !== undefined) throw error
     throw new CodedError(
       'Internal',
-      `Seed ${spec.seed} ended without a result: ${messageOf(error)}\nreplay: ${replayLine(spec, shellOf(process))}`,
+      `Seed ${spec.seed} ended without a result: ${messageOf(error)}\nReplay: ${replayLine(spec, shellOf(process))}`,
       {
         cause: error,
       },
     )
   }
-
-function createProgress(what: string, of: number | undefined): { show(runs: number, failed: number): void; clear(): void } {
-  const live = process.stderr.isTTY === true
-  let printedAt = performance.now()
-  return {
-    show(runs, failed) {
-      const line = `${runs}${of === undefined ? '' : ` of ${of}`} ${what}, ${failed} failed`
-      if (live) process.stderr.write(`\r\x1b[2K${line}`)
-      else if (performance.now() > printedAt + progressEveryMs) {
-        printedAt = performance.now()
-        process.stderr.write(`${line}\n`)
-      }
-    },
-    clear() {
-      if (live) process.stderr.write('\r\x1b[2K')
-    },
-  }
-}

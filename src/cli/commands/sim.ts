@@ -16,13 +16,15 @@ import { DirectedTally, hasFailed, isNotable, Tally } from '../../cluster/sim/ta
 import { parsePlanText } from '../../faults/plan/parse-plan.js'
 import { formatPlan, type Plan } from '../../faults/plan/plan.js'
 import { inPlanFile } from '../../faults/plan/plan-reader.js'
+import { without } from '../../faults/verdicts/report/parts.js'
+import { blockLines } from '../../faults/verdicts/report/text.js'
 import { writeText } from '../../kernel/trace/drivers/save.js'
 import { readTextFile } from '../../kubernetes/client/drivers/user-file.js'
 import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
-import { table } from '../output.js'
+import { printJson, table } from '../output.js'
 import { withManifests } from './plan-manifests.js'
 import { createRunLog, type LogForm, type RunLog } from './sim-log.js'
-import { type CompletedRun, describeCoverage, remarksOn, show, showAssessment, versionLine } from './sim-show.js'
+import { type CompletedRun, describeCoverage, remarkBlocks, show, showAssessment } from './sim-show.js'
 import { sweep } from './sim-sweep.js'
 
 export interface SimOptions {
@@ -87,28 +89,34 @@ async function search(options: SimOptions): Promise<number> {
     if (log) process.stdout.write(log.text())
     show(completed, json)
     await reportCoverage(options, completed.result.coverage)
-    if (!json && completed.result.outcome === 'passed') showAssessment(completed.result, false)
-    else if (!json) process.stderr.write(`${versionLine}\n`)
-    return finish([completed], options, own, completed.result)
+    return finish([completed], options, own, completed.result, () => json || showRunOutcome(completed, options))
   }
   const specs = function* () {
     for (let n = 0; seeds === undefined || n < seeds; n++) yield specOf(options, n, plan)
   }
   const tally = new Tally()
-  const { failed, coverage, interrupted } = await sweep({
+  const { failed, coverage, interrupted, summary, speed } = await sweep({
     specs: specs(),
     ...(seeds === undefined ? {} : { of: seeds }),
     what: 'seeds',
     untilFail,
     onRun(completed) {
       tally.add('seeds', completed.result)
-      show(completed, json)
+      showIfNotable(completed, options)
     },
   })
   await reportCoverage(options, coverage)
   const assessment = tally.assess(interrupted ? [interruption] : [])
-  showAssessment(assessment, json)
-  return finish(failed, options, own, { ...assessment, interrupted })
+  return finish(failed, options, own, { ...assessment, interrupted }, () => showAssessment(assessment, options, summary, speed))
+}
+
+function showIfNotable(completed: CompletedRun, { json = false, verbose }: SimOptions): void {
+  if (json || verbose || isNotable(completed.result) || completed.result.warnings) show(completed, json)
+}
+
+/** The run's own entry has already listed what it did not check. */
+function showRunOutcome({ result }: CompletedRun, options: SimOptions): void {
+  showAssessment({ ...result, notChecked: without(result.notChecked, result.unchecked ?? []) }, options, `seed ${result.seed}`)
 }
 
 const interruption = unmeasured('the rest of the search, which was interrupted')
@@ -202,7 +210,7 @@ const pointsDefault = 250
 /** One run for each fault injection point, up to --points. The most informative points come first. */
 async function directed(options: SimOptions, spec: RunSpec, own: Scenario | undefined): Promise<number> {
   const { directedPoints } = await import('../../cluster/sim/run.js')
-  const { json = false, untilFail = false, points: most = pointsDefault } = options
+  const { verbose, untilFail = false, points: most = pointsDefault } = options
   const prepared = await directedPoints(spec, { turn: nextTurn, scenario: own })
   const all = prepared.points
   const points = all.slice(0, most)
@@ -210,14 +218,14 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
   const rest = points.length < all.length ? ` of ${kinds} kinds; running ${points.length} (use --points ${all.length} to run all)` : ''
   process.stderr.write(`Found ${all.length} fault injection points${rest}\n`)
   const tally = new DirectedTally(prepared)
-  const { failed, coverage, interrupted } = await sweep({
+  const { failed, coverage, interrupted, summary, speed } = await sweep({
     specs: points.map(({ number }) => ({ ...spec, strategy: `directed:${number}` })),
     of: points.length,
     what: 'points',
     untilFail,
     onRun(completed) {
       tally.add('points', completed.result)
-      if (isNotable(completed.result) || completed.result.warnings || json) show(completed, json)
+      showIfNotable(completed, options)
     },
   })
   const rows = [...tally.groups].map(([group, count]) => [
@@ -226,11 +234,10 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
     `${count.failed}`,
     `${count.inconclusive}`,
   ])
-  process.stderr.write(`${table(['PATTERN', 'POINTS', 'FAILED', 'NOT TRIGGERED'], rows)}\n`)
+  if (verbose) process.stderr.write(`${table(['PATTERN', 'POINTS', 'FAILED', 'NOT TRIGGERED'], rows)}\n`)
   await reportCoverage(options, coverage)
   const assessment = tally.assess(interrupted ? [interruption] : [])
-  showAssessment(assessment, json)
-  return finish(failed, options, own, { ...assessment, interrupted })
+  return finish(failed, options, own, { ...assessment, interrupted }, () => showAssessment(assessment, options, summary, speed))
 }
 
 /** Visits every state of a system that declares its faults. */
@@ -242,13 +249,9 @@ async function exhaustModel(options: SimOptions, spec: RunSpec, scenario: Scenar
     { depth, states },
     { turn: nextTurn },
   )
-  process.stderr.write(`${summary}\n`)
-  if (counterexample) {
-    show(await runOnThisThread({ ...spec, strategy: 'random', schedule: counterexample.schedule }, scenario, false), json)
-    return exitCodeByOutcome.failed
-  }
-  if (json) process.stdout.write(`${JSON.stringify({ outcome, checked, notChecked, summary, covered, troupeVersion })}\n`)
-  else showAssessment({ outcome, checked, notChecked }, false)
+  if (counterexample) show(await runOnThisThread({ ...spec, strategy: 'random', schedule: counterexample.schedule }, scenario, false), json)
+  else if (json) printJson({ outcome, checked, notChecked, summary, covered, troupeVersion })
+  if (!json) showAssessment({ outcome, checked, notChecked }, options, summary)
   return exitCodeByOutcome[outcome]
 }
 
@@ -264,16 +267,16 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
   )
   const { orders, complete, cutShort } = found
   const whole = cutShort ? `the first ${depth} scheduling decisions` : 'the whole run'
-  process.stderr.write(
-    `Ran ${orders} interleavings (${complete ? `complete search of ${whole}` : `partial search of ${whole}`}): ${failed ? 'one failed' : 'none failed'}\n`,
-  )
+  const summary = `${orders} interleavings, a ${complete ? 'complete' : 'partial'} search of ${whole}`
+  const showOutcome = (): unknown => json || showAssessment(found, options, summary)
   if (!failed) {
-    for (const line of json ? [JSON.stringify(found)] : remarksOn({ ...found, unchecked: [] })) process.stdout.write(`${line}\n`)
+    const remarks = blockLines(remarkBlocks({ ...found, unchecked: [] }), '', {})
+    for (const line of json ? [JSON.stringify(found)] : remarks) process.stdout.write(`${line}\n`)
     if (scenario.skippable)
       process.stderr.write(
         'Only events within 5 ms of each other were reordered. Set `faults` in the system to search all orders and faults.\n',
       )
-    if (!json) showAssessment(found, false)
+    showOutcome()
     return exitCodeByOutcome[found.outcome]
   }
   // Run the failure again exactly as the printed replay command would.
@@ -289,20 +292,21 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
       `An interleaving failed, but its replay passed. Check for real timers, I/O, Date.now(), Math.random() or state in module variables.\n${failed.result.message}`,
     )
   show(completed, json)
-  return finish([completed], options, scenario, found)
+  return finish([completed], options, scenario, found, showOutcome)
 }
 
-/** Returns the exit code. With --shrink, it first minimizes the first failure. */
+/** Returns the exit code. With --shrink, it minimizes the first failure before it shows the outcome. */
 async function finish(
   completed: readonly CompletedRun[],
   { json = false, shrink = false }: SimOptions,
   own: Scenario | undefined,
   { interrupted = false, outcome }: { readonly interrupted?: boolean; readonly outcome: Outcome },
+  showOutcome: () => unknown,
 ): Promise<number> {
   const first = completed.find(({ result }) => hasFailed(result))
-  if (!first && interrupted) return 128 + constants.signals.SIGINT
   if (first && shrink) await showShrunk(first, own, json)
-  return exitCodeByOutcome[outcome]
+  showOutcome()
+  return !first && interrupted ? 128 + constants.signals.SIGINT : exitCodeByOutcome[outcome]
 }
 
 async function showShrunk(first: CompletedRun, own: Scenario | undefined, json: boolean): Promise<void> {

@@ -1,14 +1,17 @@
 /** `troupe study check`: searches a system of actors for a failing run, or replays one. */
 import { CodedError } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
+import { producerOf, troupeVersion } from '../../base/version.js'
+import type { Report } from '../../faults/verdicts/report/model.js'
+import { textOf } from '../../faults/verdicts/report/text.js'
 import { saveTrace, traceFormatOf } from '../../kernel/trace/drivers/save.js'
 import { blockedHint } from '../../study/blocked-code.js'
-import { counterexampleLines } from '../../study/counterexample-lines.js'
+import { counterexampleProblem } from '../../study/counterexample-problem.js'
 import { type CheckRequest, checkFile, type SearchProgress } from '../../study/drivers/grader.js'
-import type { Counterexample } from '../../study/labs/grade.js'
+import type { Checked, Counterexample } from '../../study/labs/grade.js'
 import { exitCodeByOutcome } from '../exit-codes.js'
 import { print } from '../output.js'
-import { versionLine } from './sim-show.js'
+import { clearProgress, showFrequentProgress, textOptionsFor } from '../report-output.js'
 
 interface CheckFlags extends Omit<CheckRequest, 'budgetMs'> {
   readonly budget?: number
@@ -19,16 +22,19 @@ interface CheckFlags extends Omit<CheckRequest, 'budgetMs'> {
 export async function check(file: string, flags: CheckFlags): Promise<number> {
   checkFlags(flags)
   const { trace, json = false, budget: budgetMs, ...request } = flags
-  const progress = progressView(process.stderr, flags.strategy === 'exhaustive')
-  const { trace: recorded, ...result } = await checkFile(file, { ...request, budgetMs }, progress.show).finally(progress.clear)
+  const onProgress = (progress: SearchProgress): void => showFrequentProgress(progressLine(progress, flags.strategy === 'exhaustive'))
+  const { trace: recorded, ...result } = await checkFile(file, { ...request, budgetMs }, onProgress).finally(clearProgress)
   if (trace !== undefined && recorded) await saveTrace(trace, recorded)
   const replay = result.counterexample && `troupe study check ${shellOf(process).word(file)} ${replayFlags(result.counterexample)}`
-  print({ ...result, replay }, json, ({ outcome, summary, counterexample }) =>
-    [`${outcome}: ${summary}`, ...(counterexample ? [...counterexampleLines(counterexample), `replay: ${replay}`] : [])].join('\n'),
-  )
-  if (!json) process.stderr.write(`${versionLine}\n`)
+  print({ ...result, replay }, json, () => textOf(reportOf(result, replay), textOptionsFor(process.stdout, false)))
   return exitCodeByOutcome[result.outcome]
 }
+
+const reportOf = ({ outcome, summary, counterexample, skipped = [] }: Checked, replay: string | undefined): Report => ({
+  ...{ title: 'troupe study check', outcome, summary, reasons: [], checked: [], notChecked: skipped },
+  problems: counterexample ? [counterexampleProblem(counterexample, replay)] : [],
+  producer: producerOf({ troupeVersion }),
+})
 
 function checkFlags({ trace, budget, seed, schedule, strategy, depth, states, shrink }: CheckFlags): void {
   const refuse = (option: string, why: string): never => {
@@ -54,18 +60,7 @@ export function replayFlags({ seed, schedule, steps, explanation }: Counterexamp
   return `--seed ${word(seed)} --schedule ${quote(explanation?.schedule ?? schedule)}${unfold}`
 }
 
-/** Without a terminal, each progress report is a line of its own, so one is printed only after 5 s and then every 15 s. */
-const lineSeconds = { first: 5, every: 15 }
-
-function progressView(stream: NodeJS.WriteStream, isExhaustive: boolean): { show(progress: SearchProgress): void; clear(): void } {
-  const eraseLine = '\r\x1b[2K'
-  return {
-    show({ seconds, runs, hasFailed, blockedSeconds }) {
-      const ofRuns = hasFailed ? `run ${runs + 1} failed; shrinking it` : `checking run ${runs + 1}, no failure so far`
-      const line = blockedHint(blockedSeconds) ?? `${seconds} s: ${isExhaustive ? 'visiting states' : ofRuns}`
-      if (stream.isTTY) stream.write(eraseLine + line)
-      else if (seconds % lineSeconds.every === lineSeconds.first) stream.write(`${line}\n`)
-    },
-    clear: () => void (stream.isTTY && stream.write(eraseLine)),
-  }
+function progressLine({ seconds, runs, hasFailed, blockedSeconds }: SearchProgress, isExhaustive: boolean): string {
+  const ofRuns = hasFailed ? `run ${runs + 1} failed; shrinking it` : `checking run ${runs + 1}, no failure so far`
+  return blockedHint(blockedSeconds) ?? `${seconds} s: ${isExhaustive ? 'visiting states' : ofRuns}`
 }

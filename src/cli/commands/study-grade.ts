@@ -2,9 +2,10 @@
 import { CodedError } from '../../base/errors.js'
 import type { Outcome } from '../../base/obligations.js'
 import { shellOf } from '../../base/shell.js'
+import { problemLines } from '../../faults/verdicts/report/text.js'
 import { saveTrace, traceFormatOf } from '../../kernel/trace/drivers/save.js'
 import { blockedHint } from '../../study/blocked-code.js'
-import { counterexampleLines } from '../../study/counterexample-lines.js'
+import { counterexampleProblem } from '../../study/counterexample-problem.js'
 import { accessOf } from '../../study/drivers/confinement.js'
 import { type GradeListener, type GradeRequest, gradeFile, gradeTest, labOfSolution, readLab } from '../../study/drivers/grading.js'
 import {
@@ -139,7 +140,7 @@ function progressLines(tests: number): GradeListener {
 }
 
 const describeTest = ({ name, summary, counterexample, replay }: NamedResult): string =>
-  [`${name}: ${summary}`, ...(counterexample ? [...counterexampleLines(counterexample), `replay: ${replay}`] : [])].join('\n')
+  [`${name}: ${summary}`, ...(counterexample ? problemLines(counterexampleProblem(counterexample, replay)) : [])].join('\n')
 
 function describeGrade({ lab, score, maxScore, tests }: Grade): string {
   const rows = tests.map(({ name, outcome, messages, ...test }) => [

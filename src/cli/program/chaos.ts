@@ -2,10 +2,10 @@
 
 import { type Command, Option } from 'commander'
 import { modelNames } from '../../faults/verdicts/histories/signatures.js'
-import { clusterName, duration, integer, listed, type Run, registeredName } from './arguments.js'
+import { clusterName, duration, integer, listed, type Run, registeredName, verboseReport } from './arguments.js'
 
 /** The options that act on a run's result, of which --dry-run has none. */
-const resultOptions = ['report', 'junit', 'histories', 'shrink', 'shrinkRuns']
+const resultOptions = ['report', 'junit', 'histories', 'shrink', 'shrinkRuns', 'verbose']
 
 export function addChaos(program: Command, run: Run): void {
   const chaos = program.command('chaos').description('Inject faults into a cluster and check the result')
@@ -22,6 +22,7 @@ export function addChaos(program: Command, run: Run): void {
     .option('--elle <file>', 'Write a history of transactions to this file as EDN, for Elle')
     .option('--report <file>', 'Write an HTML report to this file')
     .option('--json', 'Print the result as JSON')
+    .addOption(verboseReport())
     .action((history: string, options) => run(async () => (await commands()).check(options, history)))
   chaos
     .command('validate')
@@ -91,6 +92,7 @@ function addRun(chaos: Command, run: Run): void {
     .option('--junit <file>', 'Write a JUnit XML report to this file')
     .option('--seed <seed>', "Override the plan's seed (default with --random: a new one)")
     .option('--json', 'Print the full result as JSON')
+    .addOption(verboseReport())
     .action((plan: string | undefined, options) => run(async () => (await import('../commands/chaos-run.js')).run(options, plan)))
 }
 
@@ -145,6 +147,7 @@ function addSearch(chaos: Command, run: Run): void {
     .option('--histories <dir>', "Write each client's history to this folder")
     .option('--save-plan <file>', 'Write the plan of the reported try to this file as JSON')
     .option('--json', 'Print the full result as JSON')
+    .addOption(verboseReport())
     .option('--jobs <n>', 'Number of tries at once with --manifests, or else of simulated runs (default: by cores and memory)', integer)
     .option('--shard <i/n>', 'With --seed: try only the Ith of N parts of the plans')
     .option('--resume <file>', 'Save the progress to this file, and continue the search if the file exists')

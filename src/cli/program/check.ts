@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import { defaultKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
 import { loadRecorder } from '../../finders/manifests/helm/drivers/load.js'
-import { integer, type Run, repeated } from './arguments.js'
+import { integer, type Run, repeated, verboseReport } from './arguments.js'
 
 export function addCheck(program: Command, run: Run): void {
   program
@@ -20,6 +20,7 @@ export function addCheck(program: Command, run: Run): void {
     .option('--base <revision>', 'Check only what differs from this Git revision, and rehearse the upgrade from it', once)
     .option('--sarif <file>', 'Also write the findings as SARIF')
     .option('--json', 'Print JSON')
+    .addOption(verboseReport())
     .option('--exclude <patterns...>', 'Leave out these files, folders and applications, such as tests or "*.dev.yaml"')
     .option('--applications <names>', 'Check only these Flux or Argo CD applications, separated by commas', commaSeparated)
     .option('--offline', 'Download no chart or repository, and use only those in the cache')

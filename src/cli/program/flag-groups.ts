@@ -45,7 +45,7 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
     'Charts:': 'values set set-string release chart version api-versions upgrade-values upgrade-set',
     'Flux and Argo CD:': 'applications offline',
     'Verdict:': 'accepted fail-on',
-    'Output:': 'report junit sarif json help',
+    'Output:': 'report junit sarif json verbose help',
     'Advanced:': 'kube-apiserver-arg steps seed seeds shrink no-shrink',
   },
   'chaos search': {
@@ -53,14 +53,14 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
     'Faults:': 'faults namespace duration dry-run allow-partial',
     'Temporary clusters:': 'runtime nodes api-servers start-timeout power-loss no-power-loss',
     'Running cluster:': 'name delete-data',
-    'Output:': 'report junit histories save-plan json help',
+    'Output:': 'report junit histories save-plan json verbose help',
     'Advanced:': 'jobs shard resume shrink no-shrink shrink-runs',
   },
   'chaos run': {
     'Common options:': 'name ephemeral manifests seed duration',
     'Generated faults:': 'random namespace dry-run',
     'Temporary cluster:': 'runtime nodes api-servers start-timeout power-loss client-node',
-    'Output:': 'report junit histories save-plan json help',
+    'Output:': 'report junit histories save-plan json verbose help',
     'Advanced:': 'shrink no-shrink shrink-runs',
   },
   join: {

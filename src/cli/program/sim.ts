@@ -36,7 +36,7 @@ export function addSim(program: Command, run: Run): void {
     .option('--shrink', 'Minimize the first failure and print its faults')
     .option('--no-shrink', 'Print the first failure as it is (default)')
     .option('--json', 'Print one JSON object per run')
-    .option('-v, --verbose', 'Print all actor logs on stderr')
+    .option('-v, --verbose', "Print the whole report. A single run also prints its actors' logs on stderr")
     .addOption(
       new Option('--log <form>', 'Print the log of a single run, as one column per actor or as JSON lines').choices(['columns', 'ndjson']),
     )

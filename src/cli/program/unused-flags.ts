@@ -9,7 +9,8 @@ import { pathOf } from './command-path.js'
 /** Flags, when they have no effect, and the reason to print. */
 type Rule = readonly [flags: readonly string[], applies: (options: OptionValues) => unknown, reason: string]
 
-const isSearch = ({ strategy }: OptionValues): boolean => strategy === 'directed' || strategy === 'exhaustive'
+const hasSeveralRuns = ({ strategy, untilFail, seeds }: OptionValues): boolean =>
+  strategy === 'directed' || strategy === 'exhaustive' || untilFail || seeds > 1
 const stoppedCluster: Rule = [['--name'], ({ dataDir }) => dataDir, 'with --data-dir']
 
 const rules: Readonly<Record<string, readonly Rule[]>> = {
@@ -25,8 +26,8 @@ const rules: Readonly<Record<string, readonly Rule[]>> = {
   doctor: [[['--timeout'], ({ registry }) => registry === false, 'with --no-registry']],
   federation: [[['--name'], ({ kubeconfig }) => kubeconfig, 'with --kubeconfig']],
   sim: [
-    [['--verbose'], (options) => isSearch(options) || options['untilFail'] || options['seeds'] > 1, 'on several runs'],
     [['--plan', '--schedule'], ({ strategy }) => strategy === 'exhaustive', 'with --strategy exhaustive'],
+    [['--verbose'], (options) => options['json'] && hasSeveralRuns(options), 'with --json on several runs'],
   ],
   step: [[['--fixed'], ({ lesson }) => !lesson, 'without --lesson']],
   'store defrag': [stoppedCluster],

@@ -6,25 +6,57 @@ import type { NodeTarget } from '../types/nodes.js'
 import { formatDuration } from '../verdicts/duration.js'
 import { describeObject } from '../verdicts/invariants/cluster-state.js'
 import { some } from '../verdicts/report/parts.js'
-import type { Step } from './plan.js'
+import type { Step, Trigger } from './plan.js'
 
-const targetFields = ['type', 'selector', 'mode', 'value', 'nodes', 'zones', 'actors', 'workload', 'manifests', 'command']
+const targetFields = [
+  'type',
+  'selector',
+  'mode',
+  'value',
+  'nodes',
+  'zones',
+  'actors',
+  'workload',
+  'manifests',
+  'command',
+  'from',
+  'to',
+  'a',
+  'b',
+]
 
 export function describeFault(fault: Fault): string {
   const { parameters, verb = fault.type } = faultCatalog[fault.type]
-  const details = Object.entries(fault)
+  const selector = 'requests' in fault && { requests: undefined, ...fault.requests, actor: undefined }
+  const details = Object.entries({ ...fault, ...selector })
     .filter(([name, value]) => value !== undefined && !targetFields.includes(name) && value !== parameters[name]?.default)
     .map(([name, value]) => describeField(name, value, parameters[name]?.type === 'duration'))
   return [verb, targetsOf(fault), details.length > 0 && `(${details.join('; ')})`].filter(Boolean).join(' ')
 }
 
-export const describeStep = ({ name, atMs, forMs, fault }: Step): string =>
-  `${name} at ${formatDuration(atMs)}${forMs === undefined ? '' : ` for ${formatDuration(forMs)}`}: ${describeFault(fault)}`
+export function describeStep({ name, atMs, forMs, everyMs, when, fault }: Step): string {
+  const start = when ? `${atMs > 0 ? `${formatDuration(atMs)} after ` : 'when '}${describeTrigger(when)}` : `at ${formatDuration(atMs)}`
+  const length = forMs === undefined ? '' : ` for ${formatDuration(forMs)}`
+  const interval = everyMs === undefined ? '' : ` every ${formatDuration(everyMs)}`
+  return `${name} ${start}${length}${interval}: ${describeFault(fault)}`
+}
+
+function describeTrigger(trigger: Trigger): string {
+  if (trigger.type === 'actor') return `${some(trigger.actors)} ${trigger.event === 'running' ? 'starts' : 'ends'}`
+  const { requests, count, moment } = trigger
+  const request = `${requests.verb?.join(' or ') ?? 'request'} ${count} of ${clientsOf(requests)}`
+  return `${request} ${moment === 'before' ? 'arrives' : 'is done, but not answered'}`
+}
+
+export const clientsOf = ({ actor }: { readonly actor?: readonly string[] }): string => (actor ? some(actor) : 'the API clients')
 
 function targetsOf(fault: Fault): string {
   if ('selector' in fault) return describePods(fault)
   if ('nodes' in fault) return describeNodes(fault)
   if ('actors' in fault) return some(fault.actors)
+  if ('requests' in fault) return clientsOf(fault.requests)
+  if ('from' in fault) return `${some(fault.from)} to ${some(fault.to)}`
+  if (fault.type === 'partition') return `${some(fault.a)} from ${some(fault.b)}`
   if ('workload' in fault) return fault.workload
   if (fault.type === 'apply') return typeof fault.manifests === 'string' ? fault.manifests : some(fault.manifests.map(describeObject))
   return fault.type === 'command' ? fault.command.join(' ').replace(/\s+/g, ' ') : ''

@@ -6,6 +6,7 @@ import type { Random } from '../../base/random.js'
 import { matchesActor } from '../../kernel/faults.js'
 import { type FaultType, faultCatalog } from '../catalog.js'
 import type { ExecutionMode, TargetActor } from '../vocabulary.js'
+import { clientsOf } from './describe-fault.js'
 import { canAim, type DrawnFault, namesWithRole, randomFault } from './random-faults.js'
 
 export interface EpisodeOptions {
@@ -110,7 +111,7 @@ class Episodes {
     const episodes = starters.map((start, i) => start(Math.floor((i + this.#random.float()) * slotMs)))
     if (!this.#liar) return episodes
     const lying: DrawnStep = { fault: this.#fault('disk-lost-fsync', this.#liar), at: 0, optional: true }
-    return [{ title: `disk-lost-fsync ${this.#liar.name}`, steps: [lying] }, ...episodes]
+    return [{ title: titleOf(lying, this.#liar), steps: [lying] }, ...episodes]
   }
 
   #isBusy(actor: TargetActor): boolean {
@@ -177,17 +178,17 @@ class Episodes {
     const secondStep = this.#step(second.type, second.target, atMs)
     const { words, timing } = this.#momentOfSecond({ ...first, step: firstStep }, { ...second, step: secondStep })
     return {
-      title: `${titleOf(firstStep, first.target)} and ${words} ${titleOf(secondStep, second.target)}`,
+      title: `${titleOf(firstStep, first.target)}, and ${titleOf(secondStep, second.target)} ${words}`,
       steps: [firstStep, { ...secondStep, ...timing }],
     }
   }
 
   /**
    * Draws when the second fault of a pair starts. The possible moments are considered in this order:
-   * - "as it starts": when the actor that the first fault has ended is running again;
-   * - "before a write's response": for a one-time second fault, when the API server has made a write but has not responded;
-   * - "then": within one election timeout of a one-time first fault;
-   * - "as it catches up": just after a lasting first fault has been healed;
+   * - "as it restarts": when the actor that the first fault has ended is running again;
+   * - "before a write is answered": for a one-time second fault, when the API server has made a write but has not responded;
+   * - "right afterwards": within one election timeout of a one-time first fault;
+   * - "during the recovery": just after a lasting first fault has been healed;
    * - "meanwhile": while a lasting first fault is active.
    */
   #momentOfSecond(first: Aimed & { readonly step: DrawnStep }, second: Aimed & { readonly step: DrawnStep }): Moment {
@@ -197,21 +198,21 @@ class Episodes {
     const restartsKnownActor = endingKinds.includes(first.type) && !('pick' in first.step.fault)
     if (restartsKnownActor && random.chance(0.7)) {
       const when = { actors: [first.target.name], event: 'running' }
-      return { words: 'as it starts', timing: { at: soonMs, when, times: random.between(1, 2) } }
+      return { words: `as ${first.target.name} restarts`, timing: { at: soonMs, when, times: random.between(1, 2) } }
     }
 
     const hasApiServer = namesWithRole(actors, 'apiserver').length > 0
     const isSecondOneTime = second.step.for === undefined
     if (hasApiServer && isSecondOneTime && random.chance(0.5)) {
       const when = this.#writeTrigger(second.target)
-      return { words: "before a write's response", timing: { at: 0, when, times: random.between(1, 2) } }
+      return { words: 'before a write is answered', timing: { at: 0, when, times: random.between(1, 2) } }
     }
 
     const { at: startMs, for: firstLastsMs } = first.step
     const within = (windowMs: number): number => startMs + random.below(Math.min(windowMs, durationMs - startMs))
-    if (firstLastsMs === undefined) return { words: 'then', timing: { at: within(electionMs) } }
+    if (firstLastsMs === undefined) return { words: 'right afterwards', timing: { at: within(electionMs) } }
     const healedMs = startMs + firstLastsMs + soonMs
-    if (healedMs < durationMs && random.chance(0.5)) return { words: 'as it catches up', timing: { at: healedMs } }
+    if (healedMs < durationMs && random.chance(0.5)) return { words: 'during the recovery', timing: { at: healedMs } }
     return { words: 'meanwhile', timing: { at: within(firstLastsMs) } }
   }
 
@@ -232,5 +233,6 @@ function areRelated(one: TargetActor, other: TargetActor): boolean {
 
 function titleOf({ fault }: DrawnStep, { name }: TargetActor): string {
   const group = fault['pick'] === 'leader' ? "the store's leader" : 'the whole store'
-  return `${fault.type} ${Array.isArray(fault['actors']) ? group : name}`
+  const target = Array.isArray(fault['actors']) ? group : fault['requests'] ? clientsOf(fault['requests']) : name
+  return `${faultCatalog[fault.type].verb ?? fault.type} ${target}`
 }

@@ -3,6 +3,7 @@
 import type { ApplicationFigures, ApplicationResult, OperationFigures } from '../application-result.js'
 import type { ChaosResult } from '../result.js'
 import { formatDuration } from '../verdicts/duration.js'
+import type { Block } from '../verdicts/report/model.js'
 import { alignedLines, cards, count, some, table, text } from '../verdicts/report/parts.js'
 import { type Band, dotPlot } from './charts.js'
 import { dataFacts } from './loss.js'
@@ -84,28 +85,29 @@ function rowsOf(application: ApplicationResult, stepsMax: number): string[][] {
   ]
 }
 
-export function applicationLines(result: ChaosResult): string[] {
+/** The text shows only the headline figures, unless it is verbose. */
+export function applicationBlocks(result: ChaosResult): Block[] {
   const facts = Object.entries(applicationFacts(result)).map(([label, value]) => `${label}: ${value}`)
+  const details = [...alignedLines(result.application ? rowsOf(result.application, stepsShown) : []), ...applicationNotes(result)]
   return [
-    ...(facts.length > 0 ? [facts.join('; ')] : []),
-    ...alignedLines(result.application ? rowsOf(result.application, stepsShown) : []),
-    ...applicationNotes(result),
+    { title: 'Application', lines: facts.length > 0 ? [facts.join('; ')] : [], html: () => applicationHtml(result) },
+    { title: 'Application', lines: details, form: 'aligned', linesMax: 0, html: () => '' },
   ]
 }
 
-export function applicationSection(result: ChaosResult): string {
+function applicationHtml(result: ChaosResult): string {
   const { application } = result
   const tableOf = (stepsMax: number): string => {
     const [head, ...rows] = application ? rowsOf(application, stepsMax) : []
     return head ? table(head, rows) : ''
   }
   const all = application && application.steps.length > stepsShown && tableOf(application.steps.length)
-  return `<section><h2>Application</h2>${cards(applicationFacts(result), Object.keys(dataFacts(result.clients)))}${tableOf(stepsShown)}
-${all ? `<details class="inline"><summary>Each step</summary>${all}</details>` : ''}<p>${applicationNotes(result).map(text).join('<br>')}</p></section>`
+  return `${cards(applicationFacts(result), Object.keys(dataFacts(result.clients)))}${tableOf(stepsShown)}
+${all ? `<details class="inline"><summary>Each step</summary>${all}</details>` : ''}<p>${applicationNotes(result).map(text).join('<br>')}</p>`
 }
 
-export function applicationCharts({ application, lengthMs }: ChaosResult, faults: readonly Band[]): string {
-  const charts = (application?.sources ?? []).map(({ source, samples }) => {
+export function latencyBlocks({ application, lengthMs }: ChaosResult, faults: readonly Band[]): Block[] {
+  return (application?.sources ?? []).map(({ source, samples }) => {
     const dots = samples.map(({ atMs, ms, ok, wrong }) => ({
       atMs,
       ms,
@@ -113,8 +115,8 @@ export function applicationCharts({ application, lengthMs }: ChaosResult, faults
       title: timeOf(ms),
     }))
     const wrongLegend = samples.some(({ wrong }) => wrong) ? ' <i class="lost"></i>lost write or wrong result' : ''
-    return `<section><h2>Latency of ${text(source)}</h2>${dotPlot(dots, faults, lengthMs, `latency of ${source}`)}
-<p class="legend">The slowest operations over time: <i class="acknowledged"></i>ok <i class="refused"></i>failed or unknown${wrongLegend}</p></section>`
+    const html = (): string => `${dotPlot(dots, faults, lengthMs, `latency of ${source}`)}
+<p class="legend">The slowest operations over time: <i class="acknowledged"></i>ok <i class="refused"></i>failed or unknown${wrongLegend}</p>`
+    return { title: `Latency of ${source}`, html }
   })
-  return charts.join('')
 }

@@ -1,5 +1,6 @@
 /** Optional report sections: commands that ran during the plan, extra checks, and memory over time. */
 import { formatDuration } from '../verdicts/duration.js'
+import type { Block } from '../verdicts/report/model.js'
 import { percentile, table, text } from '../verdicts/report/parts.js'
 import { type Band, curves, dotPlot } from './charts.js'
 
@@ -37,15 +38,24 @@ export interface ReportMore {
   readonly memory?: readonly MemorySeries[]
 }
 
-export function checksSection(checks: readonly Check[]): string {
+export function moreBlocks({ checks = [], commands = [], memory = [] }: ReportMore, faults: readonly Band[], lengthMs: number): Block[] {
+  return [
+    { title: 'Checks', html: () => checksHtml(checks) },
+    { title: 'kubectl', html: () => commandsHtml(commands, faults, lengthMs) },
+    { title: 'Memory', html: () => memoryHtml(memory, lengthMs) },
+  ]
+}
+
+function checksHtml(checks: readonly Check[]): string {
+  if (checks.length === 0) return ''
   const rows = checks.map(
     ({ name, scope, found }) =>
       `<tr><td><i class="mark ${found.length === 0 ? 'good' : 'bad'}">${found.length === 0 ? '✓' : '✗'}</i>${text(name)}</td><td>${text(scope)}</td><td>${found.length === 0 ? 'passed' : found.slice(0, 5).map(text).join('<br>')}</td></tr>`,
   )
-  return `<section><h2>Checks</h2><div class="scroll"><table><thead><tr><th>check</th><th>scope</th><th>result</th></tr></thead><tbody>${rows.join('')}</tbody></table></div></section>`
+  return `<div class="scroll"><table><thead><tr><th>check</th><th>scope</th><th>result</th></tr></thead><tbody>${rows.join('')}</tbody></table></div>`
 }
 
-export function commandsSection(commands: readonly CommandRun[], bands: readonly Band[], lengthMs: number): string {
+function commandsHtml(commands: readonly CommandRun[], bands: readonly Band[], lengthMs: number): string {
   if (commands.length === 0) return ''
   const rows = [...new Set(commands.map(({ what }) => what))].map((what) => {
     const own = commands.filter((command) => command.what === what)
@@ -60,15 +70,15 @@ export function commandsSection(commands: readonly CommandRun[], bands: readonly
     kind: ok ? 'acknowledged' : 'unknown',
     title: `${what}: ${ok ? 'done' : error} in ${formatDuration(Math.round(ms))}`,
   }))
-  return `<section><h2>kubectl</h2>${dotPlot(dots, bands, lengthMs, 'duration of each command')}
+  return `${dotPlot(dots, bands, lengthMs, 'duration of each command')}
 <p class="legend"><i class="acknowledged"></i>done <i class="unknown"></i>failed and retried</p>
-${table(['command', 'runs', 'failed', 'median', 'p95', 'longest', 'errors'], rows)}</section>`
+${table(['command', 'runs', 'failed', 'median', 'p95', 'longest', 'errors'], rows)}`
 }
 
 /** The name of the one series that is not an actor's. */
 export const wholeProcess = 'whole process'
 
-export function memorySection(memory: readonly MemorySeries[], lengthMs: number): string {
+function memoryHtml(memory: readonly MemorySeries[], lengthMs: number): string {
   if (memory.length === 0) return ''
   const whole = memory.find(({ name }) => name === wholeProcess)
   const actors = memory.filter((one) => one !== whole)
@@ -83,8 +93,8 @@ export function memorySection(memory: readonly MemorySeries[], lengthMs: number)
   const wholeWords = whole
     ? `Whole process: peak ${mib(whole.peakBytes)}, trend ${whole.slopeBytesPerMinute >= 0 ? '+' : '−'}${mib(Math.abs(whole.slopeBytesPerMinute))} per minute after the first quarter of the run.`
     : ''
-  return `<section><h2>Memory</h2><p>Heap and buffers of every actor. ${wholeWords}</p>${curves(actors, lengthMs)}
-<details class="inline"><summary>${actors.length} actors</summary>${table(['actor', 'peak', 'final', 'baseline trend'], rows)}</details></section>`
+  return `<p>Heap and buffers of every actor. ${wholeWords}</p>${curves(actors, lengthMs)}
+<details class="inline"><summary>${actors.length} actors</summary>${table(['actor', 'peak', 'final', 'baseline trend'], rows)}</details>`
 }
 
 const mib = (bytes: number): string => `${(bytes / 1024 / 1024).toFixed(1)} MiB`

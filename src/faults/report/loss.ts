@@ -6,16 +6,27 @@ import type { HistoryResult, Loss } from '../verdicts/histories/check-history.js
 import type { HistoryReader } from '../verdicts/histories/history-reader.js'
 import { isRead } from '../verdicts/histories/signatures.js'
 import { isOk } from '../verdicts/histories/streams.js'
-import { count, text } from '../verdicts/report/parts.js'
+import type { Block } from '../verdicts/report/model.js'
+import { count } from '../verdicts/report/parts.js'
 import { countWrites, type WriteCounts } from '../write-counts.js'
 import { type Band, stackedBars, timelineChart } from './charts.js'
 
 const shareOf = ({ lost, acknowledged, atLeast }: Omit<Loss, 'lines'>): string => `${atLeast ? 'at least ' : ''}${lost} of ${acknowledged}`
 
-export const describeLoss = (loss: Loss): string => `${shareOf(loss)} acknowledged writes were lost`
+/** What went wrong with the data of a history that has an anomaly. */
+export const describeDamage = ({ loss }: HistoryResult): string =>
+  loss ? `${shareOf(loss)} acknowledged writes were lost` : 'a result was wrong: no order of the operations explains it'
 
-export const lossLines = ({ clients = [] }: ChaosResult): string[] =>
-  clients.flatMap(({ name, loss }) => (loss ? `${describeLoss(loss)} (client "${name}")` : []))
+/** The verdict's reasons, with any damage to data first and in plain words. */
+export function plainReasons({ verdict, clients = [], workload }: ChaosResult): string[] {
+  const damaged = clients.filter(({ anomaly }) => anomaly).sort((a, b) => Number(!a.loss) - Number(!b.loss))
+  const isOfAnomaly = (reason: string): boolean => damaged.some(({ anomaly }) => anomaly && reason.includes(anomaly.summary))
+  return [
+    ...(workload?.lost.length ? [`${workload.lost.length} acknowledged writes were lost by the cluster's store`] : []),
+    ...damaged.map((client) => `${describeDamage(client)} (client "${client.name}")`),
+    ...verdict.reasons.filter((reason) => !isOfAnomaly(reason)),
+  ]
+}
 
 /** Headline figures by their labels. Empty unless a history has an anomaly. */
 export function dataFacts(histories: readonly HistoryResult[] = []): Record<string, string> {
@@ -29,24 +40,18 @@ export function dataFacts(histories: readonly HistoryResult[] = []): Record<stri
   }
 }
 
-function lossChart(
-  title: string,
-  counts: readonly WriteCounts[],
-  faults: readonly Band[],
-  length: number,
-  format = formatDuration,
-): string {
+function lossChart(counts: readonly WriteCounts[], faults: readonly Band[], length: number, format = formatDuration): string {
   const labels = { chart: 'acknowledged and lost writes', peak: (most: number): string => count(most, 'write'), format }
-  return `<section><h2>${text(title)}</h2>${faults.length > 0 ? timelineChart(faults, length, format) : ''}
+  return `${faults.length > 0 ? timelineChart(faults, length, format) : ''}
 ${stackedBars(counts, ['lost', 'acknowledged'], faults, length, labels)}
-<p class="legend">Writes by their start: <i class="lost"></i>acknowledged, but missing at the end <i class="acknowledged"></i>other acknowledged writes</p></section>`
+<p class="legend">Writes by their start: <i class="lost"></i>acknowledged, but missing at the end <i class="acknowledged"></i>other acknowledged writes</p>`
 }
 
-export function lossCharts({ application, lengthMs }: ChaosResult, faults: readonly Band[]): string {
-  return (application?.sources ?? [])
-    .map(({ source, writes }) => (writes ? lossChart(`Lost writes of ${source}`, writes, faults, lengthMs) : ''))
-    .join('')
-}
+export const lossBlocks = ({ application, lengthMs }: ChaosResult, faults: readonly Band[]): Block[] =>
+  (application?.sources ?? []).map(({ source, writes }) => ({
+    title: `Lost writes of ${source}`,
+    html: writes && (() => lossChart(writes, faults, lengthMs)),
+  }))
 
 /** A saved history has line numbers in place of times. */
 export function savedLossChart({ loss }: HistoryResult, { model, operations, marks, lines }: HistoryReader): string {
@@ -59,5 +64,5 @@ export function savedLossChart({ loss }: HistoryResult, { model, operations, mar
   const faults = marks
     .filter(({ f }) => f === 'start')
     .map(({ id, line, value = 'fault' }): Band => ({ kind: 'fault', row: value, title: value, fromMs: line, toMs: stops.get(id) ?? line }))
-  return lossChart('Lost writes', countWrites(writes, lines.length), faults, lines.length, (line) => `${Math.round(line)} lines`)
+  return lossChart(countWrites(writes, lines.length), faults, lines.length, (line) => `${Math.round(line)} lines`)
 }

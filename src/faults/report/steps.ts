@@ -25,8 +25,7 @@ function stepsOf({ plan, steps, application }: ChaosResult) {
 }
 
 export function stepLines(result: ChaosResult): string[] {
-  const lines = stepsOf(result).map(({ name, effect, time }) => `${name}: ${effect}${time && `, in force for ${time}`}`)
-  return lines.length > rowsShown ? [...lines.slice(0, rowsShown), `and ${lines.length - rowsShown} more`] : lines
+  return stepsOf(result).map(({ name, effect, time }) => `${name}: ${effect}${time && `, in force for ${time}`}`)
 }
 
 export function stepTable(result: ChaosResult): string {

@@ -33,13 +33,16 @@ const kind = (about: string, hit: string, more: Partial<FaultKind> = {}): FaultK
 
 export const actorFaults: Readonly<Record<ActorFault['type'], FaultKind>> = {
   kill: kind('Terminates the actor immediately, like a crash. Its supervisor restarts it.', 'running actor killed'),
-  'restart-storm': kind('Kills the actor repeatedly, as soon as it has restarted.', 'running actor killed', {
-    parameters: {
-      ...target,
-      kills: { type: 'integer', about: 'Number of kills', default: 5, min: 2, max: 20 },
-      everyMs: { type: 'duration', about: 'Minimum interval between kills', default: 200, min: 1 },
-    },
-  }),
+  'restart-storm': {
+    verb: 'keep killing',
+    ...kind('Kills the actor repeatedly, as soon as it has restarted.', 'running actor killed', {
+      parameters: {
+        ...target,
+        kills: { type: 'integer', about: 'Number of kills', default: 5, min: 2, max: 20 },
+        everyMs: { type: 'duration', about: 'Minimum interval between kills', default: 200, min: 1 },
+      },
+    }),
+  },
   hang: kind(
     "Blocks the actor's event loop until the watchdog terminates it. In the simulator the actor stops responding.",
     'running actor blocked',
@@ -51,17 +54,23 @@ export const actorFaults: Readonly<Record<ActorFault['type'], FaultKind>> = {
     },
   ),
   pause: kind("Suspends the actor's message handling and timers.", 'message or timer held', { lasts: true }),
-  slow: kind('Slows the handling of every message.', 'message delayed', {
-    lasts: true,
-    parameters: {
-      ...target,
-      perMessageMs: { type: 'duration', about: 'Delay added to each message', required: true, min: 1, max: 60_000 },
-    },
-  }),
-  'out-of-memory': kind(
-    'Allocates memory up to the heap limit or 512 MiB, and the actor exits as out of memory. The simulator terminates it with the same exit reason.',
-    'running actor out of memory',
-  ),
+  slow: {
+    verb: 'slow down',
+    ...kind('Slows the handling of every message.', 'message delayed', {
+      lasts: true,
+      parameters: {
+        ...target,
+        perMessageMs: { type: 'duration', about: 'Delay added to each message', required: true, min: 1, max: 60_000 },
+      },
+    }),
+  },
+  'out-of-memory': {
+    verb: 'exhaust the memory of',
+    ...kind(
+      'Allocates memory up to the heap limit or 512 MiB, and the actor exits as out of memory. The simulator terminates it with the same exit reason.',
+      'running actor out of memory',
+    ),
+  },
 }
 
 /** Returns the commands for the faults that the kernel applies. */

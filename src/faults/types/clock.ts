@@ -27,18 +27,27 @@ const kind = (about: string, hit: string, parameters: FaultKind['parameters'], l
 })
 
 export const clockFaults: Readonly<Record<ClockFault['type'], FaultKind>> = {
-  'clock-skew': kind("Offsets the actor's wall clock. Measured durations are unaffected.", 'wall clock read', {
-    offsetMs: { type: 'duration', about: 'Offset; a negative value sets the clock back', required: true, min: -yearMs, max: yearMs },
-  }),
-  'clock-jump': kind(
-    "Moves the actor's wall and monotonic clocks forward, as when a machine resumes from sleep.",
-    'clock of a running actor moved',
-    { byMs: { type: 'duration', about: 'Size of the jump', required: true, min: 1, max: yearMs } },
-    false,
-  ),
-  'clock-drift': kind("Runs the actor's clocks and timers too fast or too slow.", 'clock read or timer set', {
-    rate: { type: 'number', about: 'Speed factor: 1.05 gains three seconds per minute', required: true, min: 0.01, max: 100 },
-  }),
+  'clock-skew': {
+    verb: 'shift the clock of',
+    ...kind("Offsets the actor's wall clock. Measured durations are unaffected.", 'wall clock read', {
+      offsetMs: { type: 'duration', about: 'Offset; a negative value sets the clock back', required: true, min: -yearMs, max: yearMs },
+    }),
+  },
+  'clock-jump': {
+    verb: 'jump the clock of',
+    ...kind(
+      "Moves the actor's wall and monotonic clocks forward, as when a machine resumes from sleep.",
+      'clock of a running actor moved',
+      { byMs: { type: 'duration', about: 'Size of the jump', required: true, min: 1, max: yearMs } },
+      false,
+    ),
+  },
+  'clock-drift': {
+    verb: 'change the clock speed of',
+    ...kind("Runs the actor's clocks and timers too fast or too slow.", 'clock read or timer set', {
+      rate: { type: 'number', about: 'Speed factor: 1.05 gains three seconds per minute', required: true, min: 0.01, max: 100 },
+    }),
+  },
 }
 
 export function clockCommands({ actors, pick, type, ...rest }: ClockFault, id: string, chosen: readonly string[]): FaultCommand[] {

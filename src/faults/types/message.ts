@@ -49,32 +49,50 @@ const kind = (about: string, hit: string, parameters: FaultKind['parameters']): 
 })
 
 export const messageFaults: Readonly<Record<MessageFault['type'], FaultKind>> = {
-  delay: kind('Delays messages without reordering them.', 'message delayed', {
-    ...way,
-    delayMs: ms('Delay added to each message', { required: true, min: 0, max: 60_000 }),
-    jitterMs: ms('Maximum random extra delay', { default: 0, min: 0, max: 60_000 }),
-    probability: probabilityParameter,
-  }),
-  reorder: kind('Reorders one-way messages (casts) by delaying them randomly.', 'cast delayed', {
-    ...way,
-    windowMs: ms('Maximum delay', { default: 50, min: 1, max: 60_000 }),
-    probability: { ...probabilityParameter, default: 0.5 },
-  }),
-  drop: kind('Drops one-way messages (casts).', 'cast dropped', { ...way, probability: { ...probabilityParameter, default: 0.5 } }),
-  duplicate: kind('Delivers one-way messages (casts) twice.', 'cast duplicated', {
-    ...way,
-    probability: { ...probabilityParameter, default: 0.5 },
-  }),
-  clog: kind('Holds all messages and delivers them in order when the fault is healed.', 'message held', way),
-  partition: kind(
-    'Separates two groups of actors. One-way messages are dropped; calls and streams block until the fault is healed.',
-    'message dropped or held',
-    {
-      a: { ...actorsParameter, about: 'First group, by name or role' },
-      b: { ...actorsParameter, about: 'Second group, by name or role' },
-      direction: { type: 'choice', about: 'Direction to block', choices: ['both', 'a-to-b', 'b-to-a'], default: 'both' },
-    },
-  ),
+  delay: {
+    verb: 'delay the messages of',
+    ...kind('Delays messages without reordering them.', 'message delayed', {
+      ...way,
+      delayMs: ms('Delay added to each message', { required: true, min: 0, max: 60_000 }),
+      jitterMs: ms('Maximum random extra delay', { default: 0, min: 0, max: 60_000 }),
+      probability: probabilityParameter,
+    }),
+  },
+  reorder: {
+    verb: 'reorder the messages of',
+    ...kind('Reorders one-way messages (casts) by delaying them randomly.', 'cast delayed', {
+      ...way,
+      windowMs: ms('Maximum delay', { default: 50, min: 1, max: 60_000 }),
+      probability: { ...probabilityParameter, default: 0.5 },
+    }),
+  },
+  drop: {
+    verb: 'drop the messages of',
+    ...kind('Drops one-way messages (casts).', 'cast dropped', { ...way, probability: { ...probabilityParameter, default: 0.5 } }),
+  },
+  duplicate: {
+    verb: 'duplicate the messages of',
+    ...kind('Delivers one-way messages (casts) twice.', 'cast duplicated', {
+      ...way,
+      probability: { ...probabilityParameter, default: 0.5 },
+    }),
+  },
+  clog: {
+    verb: 'hold the messages of',
+    ...kind('Holds all messages and delivers them in order when the fault is healed.', 'message held', way),
+  },
+  partition: {
+    verb: 'cut off',
+    ...kind(
+      'Separates two groups of actors. One-way messages are dropped; calls and streams block until the fault is healed.',
+      'message dropped or held',
+      {
+        a: { ...actorsParameter, about: 'First group, by name or role' },
+        b: { ...actorsParameter, about: 'Second group, by name or role' },
+        direction: { type: 'choice', about: 'Direction to block', choices: ['both', 'a-to-b', 'b-to-a'], default: 'both' },
+      },
+    ),
+  },
 }
 
 /** Returns commands for the senders, because message faults are applied on send. */

@@ -14,6 +14,7 @@ import type { SearchScope } from '../../faults/candidates/search-plans.js'
 import { isProven } from '../../faults/confirmation.js'
 import type { Plan } from '../../faults/plan/plan.js'
 import { describeEvent } from '../../faults/report/event.js'
+import { plainReasons } from '../../faults/report/loss.js'
 import type { ChaosEvent, ChaosResult } from '../../faults/result.js'
 import { Budget } from '../../faults/verdicts/search/budget.js'
 import { JobRoom } from '../../faults/verdicts/search/load.js'
@@ -224,7 +225,7 @@ function reportingJobs(
         }
         report({ type: 'try', message: title })
         const result = await cluster.run(plan, { mayIdle: false, onEvent, signal: ofTry?.signal })
-        report({ type: 'verdict', message: [result.verdict.outcome, ...result.verdict.reasons.slice(0, 1)].join(': '), ...named() })
+        report({ type: 'verdict', message: [result.verdict.outcome, ...plainReasons(result).slice(0, 1)].join(': '), ...named() })
         // The search's result holds only one run. This failed run may be replaced if it still needs confirming or if tries run in parallel,
         // so it is passed on now.
         if (result.verdict.outcome === 'failed' && (!isProven(result) || (ofTry && jobs > 1))) await onOtherFailure?.(result)

@@ -3,7 +3,7 @@
 import { CodedError, messageOf } from '../../base/errors.js'
 import { posixShell } from '../../base/shell.js'
 import { runManifestCheck } from '../../finders/manifests/check.js'
-import { manifestReportHtml } from '../../finders/manifests/report/html.js'
+import { manifestReportHtml } from '../../finders/manifests/report/formats.js'
 import { rehearse } from '../../finders/manifests/scenario.js'
 import type { ManifestFinding } from '../../finders/manifests/types.js'
 import { parseLocatedDocuments } from '../../kubernetes/api/codec/yaml.js'

@@ -221,13 +221,21 @@ t.test('troupe sim', { timeout }, async (t) => {
     steps: [{ fault: { type: 'api-error', code: 500, requests: { resource: ['secrets'] } }, for: '50ms' }],
   })
   for (const [args, code, output] of [
-    [['--scenario-file', 'assert.mjs'], 6, /FAILED .*\na crashed: Agreement broken\n {2}AssertionError at .*assert.mjs:4:\d+\nreplay: /],
-    [['--scenario-file', 'throw.mjs', '--seeds', '2'], 0, /ok, but an actor crashed .*\ncrash: a: disk full\n.*2 with a crashed actor/s],
-    [['--scenario-file', 'throw.mjs', '--strategy', 'exhaustive'], 0, /crash: a: disk full/],
+    [
+      ['--scenario-file', 'assert.mjs'],
+      6,
+      /^a crashed: Agreement broken\n(.*\n)* {2}Evidence: +AssertionError at .*assert.mjs:4:\d+\n.*FAILED .*\n {2}Replay: /,
+    ],
+    [
+      ['--scenario-file', 'throw.mjs', '--seeds', '2'],
+      0,
+      /ok, but an actor crashed .*\n {2}Crash: +a: disk full\n.*2 with a crashed actor/s,
+    ],
+    [['--scenario-file', 'throw.mjs', '--strategy', 'exhaustive'], 0, /Crash: a: disk full/],
     [['--scenario-file', 'exit.mjs'], 1, /exited before the simulation had a result/],
-    [['--scenario-file', 'exit.mjs', '--seeds', '2'], 1, /Seed 1 ended without a result.*\nreplay: /],
-    [['--scenario-file', 'idle.mjs', '--seeds', '2'], 7, /INCONCLUSIVE .*\nnot checked: drop\(\) of casts from a to a/],
-    [['--scenario', 'race', '--plan', never], 7, /INCONCLUSIVE .*\nnot checked: /],
+    [['--scenario-file', 'exit.mjs', '--seeds', '2'], 1, /Seed 1 ended without a result.*\nReplay: /],
+    [['--scenario-file', 'idle.mjs', '--seeds', '2'], 7, /INCONCLUSIVE .*\n(.*\n)? {2}Not checked: drop\(\) of casts from a to a/],
+    [['--scenario', 'race', '--plan', never], 7, /INCONCLUSIVE .*\n(.*\n)? {2}Not checked: /],
     [['--scenario', 'race', '--strategy', 'directed', '--plan', never], 2, /Cannot use --plan/],
     [['--scenario', 'race', '--strategy', 'exhaustive', '--plan', never], 2, /Cannot use --plan/],
     [['--scenario', 'race', '--strategy', 'exhaustive', '--orders', '1', '--json'], 7, /"outcome":"inconclusive".*limit of runs/],

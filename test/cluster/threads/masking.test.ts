@@ -7,9 +7,8 @@ import { inspect } from 'node:util'
 import t from 'tap'
 import { internals } from '../../../src/cluster/threads/cluster.js'
 import { failureReport } from '../../../src/cluster/threads/handle/failure-report.js'
-import { reportHtml } from '../../../src/faults/report/html.js'
-import { reportJunit } from '../../../src/faults/report/junit.js'
 import { connectCluster, createCluster } from '../../../src/library/index.js'
+import { reportHtml, reportJunit } from '../../support/chaos-reports.js'
 import { startCluster, until } from '../../support/cluster.js'
 
 t.setTimeout(300_000)

@@ -2,9 +2,9 @@
 import t from 'tap'
 import { createSystemClock } from '../../../src/base/platform/system-clock.js'
 import { internals } from '../../../src/cluster/threads/cluster.js'
-import { reportHtml } from '../../../src/faults/report/html.js'
 import { LogExcerpt } from '../../../src/faults/verdicts/diagnostics/log-excerpt.js'
 import { DiagnosticsRecorder } from '../../../src/faults/verdicts/diagnostics/recorder.js'
+import { reportHtml } from '../../support/chaos-reports.js'
 import { startCluster } from '../../support/cluster.js'
 
 t.setTimeout(120_000)

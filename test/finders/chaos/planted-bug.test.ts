@@ -36,7 +36,7 @@ t.test('a simulated failure fails the command, its reports and a merge, and its 
   t.match(await replay(failure.replay), { code: 0 }, 'the run passes without the bug')
 
   writeFileSync(file('shard.json'), stdout)
-  t.match(await troupe(['merge', file('shard.json'), '--out', file('all')], {}), { code: 6, stdout: `Replay      ${failure.replay}` })
+  t.match(await troupe(['merge', file('shard.json'), '--out', file('all')], {}), { code: 6, stdout: `${failure.replay}` })
   t.equal(read('all/finding-1.json'), read('plan.shrunk.json'))
 })
 

@@ -128,7 +128,7 @@ t.test('the command', { timeout }, async (t) => {
     const claims = async () => (await sh("kubectl get pvc -o 'jsonpath={.items[*].metadata.uid}'")).stdout.split(' ')
     const before = await claims()
     const partial = await sh(`${search},pod-kill --name troupe --junit junit.xml`, 7)
-    t.match(partial.stdout, /^Result +inconclusive\n +no result for a strong fault.*^Passed /ms)
+    t.match(partial.stdout, /^Inconclusive: no result for a strong fault.*^Checked: /ms)
     t.match(readFileSync(join(dir, 'junit.xml'), 'utf8'), /errors="1"/)
     await sh(`${search} --name troupe --delete-data --manifests db.json --dry-run`, 2)
     t.same(await claims(), before)

@@ -1,8 +1,9 @@
 /** The decisions of a search, with scripted runs. */
 import t from 'tap'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
-import { searchText } from '../../../src/finders/chaos/tries/report.js'
-import { search } from '../../../src/finders/chaos/tries/run.js'
+import { textOf } from '../../../src/faults/verdicts/report/text.js'
+import { searchReport } from '../../../src/finders/chaos/tries/report.js'
+import { search, verdictOnly } from '../../../src/finders/chaos/tries/run.js'
 
 const base = parsePlan({ name: 'p', duration: '1s', clients: [{ name: 'c', model: 'set', command: 'c' }] })
 const candidates = [...'abc'].map((title) => ({
@@ -41,8 +42,8 @@ t.test('it passes only after the strong faults', async (t) => {
   t.match(await searchWith(() => false, { runsMax: 1 }), { summary: 'a inconclusive', reasons: [/strong fault: b/] })
   t.equal(await summaryOf(() => false, { runsMax: 1, allowPartial: true }), 'a passed')
   t.equal(await summaryOf((runs) => runs.endsWith('b') && result('inconclusive', 'load')), 'abbcabb inconclusive')
-  const partly = result('passed', undefined, { steps: [{ hits: 1 }, { name: 'second', hits: 0 }] })
-  t.match((await searchWith(() => partly)).notChecked, ['a: step "second" had no effect'])
+  const partly = result('passed', undefined, { steps: [{ hits: 1 }, { name: 'a', hits: 0 }] })
+  t.match((await searchWith(() => partly)).notChecked.join('\n'), 'step "a" of try 1, which had no effect: delete the pods in default')
   const idle = result('inconclusive', 'idle', { steps: [{ injections: 1, hits: 0 }] })
   t.equal(await summaryOf(() => idle, { allowPartial: true }), 'aabbcaa inconclusive')
 })
@@ -202,13 +203,24 @@ t.test('a resumed search keeps the results, and tries the other plans and the fa
 
 t.test('the summary of a long search fits on a screen, and counts what it leaves out', async (t) => {
   const many = Array.from({ length: 60 }, (_, i) => ({ ...candidates[2], title: `plan ${i}` }))
-  const text = searchText(
-    await searchWith(() => false, {
-      runsMax: 60,
-      plansFor: async () => ({ candidates: many, skipped: many.map(({ title }) => title), missing: [] }),
-    }),
-    '',
+  const found = await searchWith(() => false, {
+    runsMax: 60,
+    plansFor: async () => ({ candidates: many, skipped: many.map(({ title }) => title), missing: [] }),
+  })
+  t.match(
+    textOf(searchReport(verdictOnly(base, 'passed', [], 0), found)),
+    /^Checked: +plan 0; .* and \d+ more\nNot checked: .* and \d+ more\nOutcome: passed [^\n]*$/,
   )
-  t.ok(text.split('\n').length <= 24)
-  t.match(text, '(51 more)')
+})
+
+t.test('a plan that has a result in a later try is not also listed as unchecked', async (t) => {
+  const { checked, notChecked } = await searchWith((runs) => runs.length === 1 && result('inconclusive', 'load'))
+  t.strictSame([checked.includes('a'), notChecked], [true, []])
+})
+
+t.test('a lost write leads the failure, and needs no second run', async (t) => {
+  const anomaly = { summary: 'the read in line 9 lacks 2', operations: [] }
+  const clients = [{ name: 'c', anomaly, loss: { lost: 2, acknowledged: 5 } }]
+  const { reasons } = await searchWith(() => result('failed', `not linearizable: ${anomaly.summary}`, { clients }))
+  t.strictSame(reasons, ['a: 2 of 5 acknowledged writes were lost (client "c")'])
 })

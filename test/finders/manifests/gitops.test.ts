@@ -3,7 +3,7 @@
  * `found` and `noted` list each finding and note as "RULE OBJECT-NAME".
  */
 import t from 'tap'
-import { manifestReportJunit } from '../../../src/finders/manifests/report/junit.js'
+import { manifestReportJunit } from '../../../src/finders/manifests/report/formats.js'
 import { parseYaml } from '../../../src/kubernetes/api/codec/yaml.js'
 import { rehearse } from './rehearse.js'
 import { deployment } from './samples.js'

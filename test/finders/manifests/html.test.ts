@@ -1,7 +1,7 @@
 /** The HTML report of a manifest check, and its chart. */
 import t from 'tap'
 import { podChart } from '../../../src/finders/manifests/report/chart.js'
-import { manifestReportHtml } from '../../../src/finders/manifests/report/html.js'
+import { manifestReportHtml } from '../../../src/finders/manifests/report/formats.js'
 import { clockTime, compressedAxis } from '../../../src/finders/manifests/report/time-axis.js'
 import { madeUpFinding, madeUpResult, madeUpRun } from '../../support/manifest-results.js'
 
@@ -23,19 +23,22 @@ t.test('shows every part of a result', async (t) => {
     accepted: [{ id: 'other', reason: 'known', status: 'untested', gap: 'no drain ran' }],
   })
   const html = manifestReportHtml(result, { replayOf: ({ replay }) => `troupe sim --seed ${replay.seed}` })
-  t.match(html, 'Failed: 1 finding, 1 accepted finding, 1 note')
+  t.match(html, /Failed: .*1 finding, 1 accepted, 1 note/)
   t.match(
     html,
     /app\.yaml:17.*spec\.template\.spec\.affinity.*node-1 stops.*fits no node.*Use a preferred.*troupe sim --seed 1.*no-recovery\/default/s,
   )
-  t.match(html, /Accepted findings.*line 9 of helm's output.*staging only.*untested.*no drain ran.*Notes.*objects · /s)
+  t.match(html, /Findings that do not fail it.*line 9 of helm's output.*staging only.*Notes.*>objects<.*Untested entry.*no drain ran/s)
   t.match(html, /Assumed.*default\/tls.*Checked.*every drain.*Not checked.*container images/s)
   t.equal(html.match(/class="finding failing"/g).length, 1)
   t.equal(figuresOf(html).length, 3, 'a note without workloads has no chart')
   t.notMatch(html, /undefined|NaN|Infinity|Not shown|<script|href=|src=/)
-  t.match(manifestReportHtml(result, { replayHint: 'pipe them' }), /seed 1, steps: drain.*pipe them/)
+  t.match(manifestReportHtml(result, { replayHint: 'pipe them' }), /seed&quot;:&quot;1.*drain.*\n\(pipe them/)
   const empty = { seed: '1', phases: [], nodes: [], pods: [] }
-  t.match(manifestReportHtml({ ...result, outcome: 'inconclusive', timelines: [empty] }), /Inconclusive: container images.*none to draw/s)
+  t.match(
+    manifestReportHtml({ ...result, outcome: 'inconclusive', findings: [], timelines: [empty] }),
+    /Inconclusive: container images.*none to draw/s,
+  )
 })
 
 t.test('a finding has the chart of its own run and workloads', async (t) => {

@@ -5,10 +5,8 @@ import t from 'tap'
 import { writeReports } from '../../../src/cli/commands/check-reports.js'
 import { combine } from '../../../src/finders/manifests/gitops/combine.js'
 import { manifestAnnotations } from '../../../src/finders/manifests/report/annotations.js'
-import { manifestReportHtml } from '../../../src/finders/manifests/report/html.js'
-import { manifestReportJunit } from '../../../src/finders/manifests/report/junit.js'
+import { manifestReportHtml, manifestReportJunit, manifestReportText } from '../../../src/finders/manifests/report/formats.js'
 import { manifestReportSarif } from '../../../src/finders/manifests/report/sarif.js'
-import { manifestReportText } from '../../../src/finders/manifests/report/text.js'
 import type { ManifestFinding, ManifestResult } from '../../../src/finders/manifests/types.js'
 
 const finding = (name: string, fields: Partial<ManifestFinding> = {}): ManifestFinding => ({

@@ -1,8 +1,6 @@
 /** The text and JUnit reports of a check of manifests. */
 import t from 'tap'
-import { manifestReportHtml } from '../../../src/finders/manifests/report/html.js'
-import { manifestReportJunit } from '../../../src/finders/manifests/report/junit.js'
-import { findingLines, manifestReportText } from '../../../src/finders/manifests/report/text.js'
+import { manifestReportHtml, manifestReportJunit, manifestReportText } from '../../../src/finders/manifests/report/formats.js'
 import type { ManifestFinding, ManifestResult } from '../../../src/finders/manifests/types.js'
 
 const object = { kind: 'Deployment', namespace: 'shop', name: 'web' }
@@ -39,10 +37,11 @@ const failed: ManifestResult = {
 }
 
 t.test('text', async (t) => {
+  const options = { replayOf: () => 'troupe sim' }
   t.equal(
-    manifestReportText(failed, { replayOf: () => 'troupe sim' }),
-    `web.yaml:7: Deployment shop/web, spec.strategy
-  It is stuck
+    manifestReportText(failed, options),
+    `web.yaml:7: It is stuck
+  Object: Deployment shop/web, spec.strategy
   Story:   +0.0s  Restart
           +12.5s  Pending
   Why:    Stuck:
@@ -53,13 +52,18 @@ t.test('text', async (t) => {
 
 Accepted: other (We know)
 Note: c/templates/a.yaml (line 9 of helm's output): It is stuck
-Assumed: a
-Checked: b
-Not checked: c
-Stale entry: old (Once) was not found. Remove it from the accepted findings.
+Entries: Stale entry: old (Once) was not found. Remove it from the accepted findings.
 Version: Troupe 9
 Outcome: failed (1 finding, 1 accepted, 1 note; 1 workload on 3 nodes in 3 zones, 1 seed)`,
   )
+  t.match(manifestReportText(failed, { ...options, verbose: true }), /^Assumed: +a\nChecked: +b\nNot checked: +c$/m)
+})
+
+t.test('a pass leaves out the assumptions that hold for every input', async (t) => {
+  const hidden = [{ filter: 'drain-pace', description: '', count: 1, examples: ['Drains are quick'] }]
+  const result = { ...passed, hidden, assumed: ['Drains are quick.', 'These are made elsewhere: db.'], checked: ['b'] }
+  t.match(manifestReportText(result), /^Assumed: These are made elsewhere: db.\nChecked: b\nOutcome: passed [^\n]*$/)
+  t.match(manifestReportText(result, { verbose: true }), 'Drains are quick.')
 })
 
 t.test('notes about one replica share a line', async (t) => {
@@ -75,12 +79,13 @@ t.test('notes about one replica share a line', async (t) => {
 
 t.test('a long finding fits a screen', async (t) => {
   const story = Array.from({ length: 99 }, (_, i) => ({ atMs: i, text: `line ${i}` }))
-  const reported = { ...finding, applications: [], ids: [finding.id] }
-  const lines = findingLines({ ...reported, story, why: { ...finding.why, blockers: story.map(() => blocker) } }, { replayHint: 'pipe' })
-  t.ok(lines.length <= 25)
-  t.match(lines.join('\n'), /line 0\n.*\(90 more lines\).*line 98\n/s)
+  const textWith = (fields) =>
+    manifestReportText({ ...passed, outcome: 'failed', findings: [{ ...finding, ...fields }] }, { replayHint: 'pipe' })
+  const text = textWith({ story, why: { ...finding.why, blockers: story.map(() => blocker) } })
+  t.ok(text.split('\n').length <= 28)
+  t.match(text, /line 0\n.*\(90 more lines\).*line 98\n/s)
   const steps = story.map((_, i) => ({ actor: `actor${i}`, verb: 'created', object, changes: [] }))
-  t.match(findingLines({ ...reported, why: { object, steps } }, {}).join('\n'), /Why: +actor95 .*actor98 created/s)
+  t.match(textWith({ why: { object, steps } }), /Why: +actor95 .*actor98 created/s)
 })
 
 t.test("users' text controls neither the terminal nor the XML", async (t) => {

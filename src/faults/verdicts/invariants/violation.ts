@@ -19,7 +19,7 @@ export interface Violation {
 export function describeViolation({ invariant, objects, message, resourceVersion, timeMs }: Violation): string {
   const position = [
     ...(resourceVersion === undefined ? [] : [`at resourceVersion ${resourceVersion}`]),
-    ...(timeMs === undefined ? [] : [`at ${timeMs} ms`]),
+    ...(timeMs === undefined ? [] : [`at ${Math.round(timeMs)} ms`]),
   ]
   return `${invariant}: ${objects.join(', ')}: ${message}${position.length > 0 ? ` (${position.join(', ')})` : ''}`
 }

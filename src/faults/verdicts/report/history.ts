@@ -1,10 +1,13 @@
 /** The result of a history check, for a terminal and as HTML with a diagram of the operations that cannot be ordered. */
 import type { Anomaly, ShownOperation } from '../histories/anomaly.js'
 import type { HistoryResult } from '../histories/check-history.js'
+import type { Block } from './model.js'
 import { table, text } from './parts.js'
 
 export const describeCounts = ({ model, operations: { ok, fail, info } }: HistoryResult): string =>
   `${model}, ${ok} ok, ${fail} fail, ${info} info`
+
+const operationsMax = 7
 
 const linesOf = ({ line, endLine }: ShownOperation): string => `${line}-${endLine ?? '?'}`
 
@@ -46,11 +49,12 @@ function diagram({ operations }: Anomaly): string {
 <p class="legend"><i class="acknowledged"></i>ordered <i class="refused"></i>ordered, outcome unknown <i class="unknown"></i>cannot be ordered</p>`
 }
 
-export function historySection(title: string, result: HistoryResult & { readonly stderr?: string }): string {
-  const { outcome, reasons, anomaly, stderr } = result
-  const rows = (anomaly?.operations ?? []).map((one) => [linesOf(one), one.process, one.text, one.problem ?? ''])
-  return `<section><h2>${text(title)}</h2><p>${text(`${outcome}: ${describeCounts(result)}`)}</p>
-${reasons.map((reason) => `<p class="reasons">${text(reason)}</p>`).join('')}
-${anomaly ? diagram(anomaly) + table(['lines', 'process', 'operation', 'problem'], rows) : ''}
-${stderr ? `<details class="inline"><summary>End of stderr</summary><pre>${text(stderr)}</pre></details>` : ''}</section>`
+/** The operations that show what is wrong. `file` is the history that their line numbers refer to. */
+export function anomalyBlocks(anomaly: Anomaly, file: string | undefined): Block[] {
+  const rows = anomaly.operations.map((one) => [linesOf(one), one.process, one.text, one.problem ?? ''])
+  const html = (): string => diagram(anomaly) + table(['lines', 'process', 'operation', 'problem'], rows)
+  return [
+    { title: 'Evidence', lines: [`In ${file ?? "the client's history"}, ${anomaly.summary}`] },
+    { title: 'Operations', lines: anomalyLines(anomaly), form: 'aligned', linesMax: operationsMax, html },
+  ]
 }

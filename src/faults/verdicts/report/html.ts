@@ -28,6 +28,11 @@ export function htmlOf(report: Report): string {
     { title: 'Checked', lines: report.checked },
     { title: 'Not checked', lines: report.notChecked },
   ]
+  const rank = (block: Block): number => scope.findIndex((one) => one.title === block.title)
+  const byTitle = grouped(
+    [...sections, ...scope].sort((a, b) => rank(a) - rank(b)),
+    (block) => block.title,
+  )
   return page(
     `${title}: ${outcome}`,
     `<header><h1>${clipped(title)}</h1><p class="verdict ${outcome}">${clipped(verdict)}</p>${remark(`${summary} · ${producer}`)}</header>
@@ -35,7 +40,7 @@ ${listHtml(
   reasons.filter((reason) => reason !== leadOf(report)),
   'reasons',
 )}${ofProblems.join('')}
-${[...grouped([...sections, ...scope], (block) => block.title)].map(([heading, blocks]) => section(heading, blocks.map(sectionHtml).join(''))).join('\n')}`,
+${[...byTitle].map(([heading, blocks]) => section(heading, blocks.map(sectionHtml).join(''))).join('\n')}`,
     report.style,
   )
 }

@@ -58,9 +58,13 @@ export function blockLines(blocks: readonly Block[], indent: string, { verbose, 
     return kept.length > 0 ? { ...block, lines: kept } : []
   })
   const column = Math.min(labelWidthMax, Math.max(0, ...shown.map(({ title }) => title.length + 1))) + 1
-  return shown.flatMap(({ title, lines, form }) =>
+  return shown.flatMap(({ title, lines, form }, n) =>
     lines.flatMap((line, i) =>
-      wrapped(indent + (i === 0 ? `${title}: ` : '').padEnd(column), line, form === 'verbatim' ? undefined : width),
+      wrapped(
+        indent + (i === 0 && title !== shown[n - 1]?.title ? `${title}: ` : '').padEnd(column),
+        line,
+        form === 'verbatim' ? undefined : width,
+      ),
     ),
   )
 }

@@ -5,6 +5,7 @@ import type { Candidate, SearchPlans } from '../../../faults/candidates/candidat
 import { type ControlProblem, hasStarted, isProven, problemOf, symptomsOf } from '../../../faults/confirmation.js'
 import type { ContentionResult } from '../../../faults/contention/result.js'
 import type { Plan } from '../../../faults/plan/plan.js'
+import { plainReasons } from '../../../faults/report/loss.js'
 import type { ChaosResult } from '../../../faults/result.js'
 import { highestCounts } from '../../../faults/verdicts/hidden.js'
 import { type SearchLimits, SearchLoop } from '../../../faults/verdicts/search/loop.js'
@@ -14,7 +15,7 @@ import { inShard, Rounds } from './rounds.js'
 import { hasHostCommands } from './sharing.js'
 import { describeSimulated, failureOf, type SimulatedRun, type SimulatedRuns } from './simulation.js'
 import type { SimulatorTurns } from './turns.js'
-import { assessSearch, describeFailure, hasResult, lastChecksSubject, type SearchFacts, type Try } from './verdict.js'
+import { assessSearch, describeFailure, hasResult, isFailure, lastChecksSubject, type SearchFacts, type Try } from './verdict.js'
 
 /** Its own `plansFor` and `run` are those of the first job, which also confirms failures. */
 export interface SearchOptions extends SearchLimits, Job {
@@ -103,8 +104,6 @@ export async function search(base: Plan, options: SearchOptions): Promise<Search
 /** A contest needs a winner in only one try, which the search's own verdict checks. */
 const withOptionalContests = (plan: Plan): Plan =>
   plan.contention ? { ...plan, optionalContests: [...(plan.optionalContests ?? []), '*'] } : plan
-
-const isFailure = ({ outcome }: Try): boolean => outcome === 'failed' || outcome === 'unconfirmed'
 
 class Search {
   readonly #base: Plan
@@ -313,7 +312,7 @@ class Search {
     if (verdict.outcome === 'aborted' && this.#jobs.pool.signal.aborted) return undefined
     const observed = observation && { observedMs: observation.observedMs }
     const idleSteps = run.steps.filter(({ hits }) => hits === 0).map(({ name }) => name)
-    const reasons = this.#isCutShort(run) ? ['the time budget ended it'] : verdict.reasons
+    const reasons = this.#isCutShort(run) ? ['the time budget ended it'] : plainReasons(run)
     const lastChecks = run.statements.flatMap(({ status, subject, message }) =>
       status === 'checked' && subject === lastChecksSubject ? message : [],
     )
@@ -407,7 +406,7 @@ class Search {
       symptom = symptomsOf(again).find((one) => symptoms.includes(one))
       if (isProven(again) || (symptom && (isParallel || isOverloaded))) {
         const repeat = isProven(again) ? isProven(run) && { repeated: true } : symptom && { repeated: true, symptom }
-        return { tried: { ...tried, outcome: 'failed', reasons: again.verdict.reasons, ...repeat }, run: again }
+        return { tried: { ...tried, outcome: 'failed', reasons: plainReasons(again), ...repeat }, run: again }
       }
       if (isOverloaded) symptoms = symptomsOf(again)
     }

@@ -9,6 +9,7 @@ import { hasFault, namedFaults } from '../../../faults/candidates/fault-groups.j
 import { faultCatalog } from '../../../faults/catalog.js'
 import { type ContentionResult, resumptionOf, summaryOf, winnersOf } from '../../../faults/contention/result.js'
 import { noProgramRan } from '../../../faults/coverage.js'
+import { describeFault } from '../../../faults/plan/describe-fault.js'
 import type { Plan } from '../../../faults/plan/plan.js'
 import { formatDuration } from '../../../faults/verdicts/duration.js'
 import { hiddenLine } from '../../../faults/verdicts/hidden.js'
@@ -97,7 +98,8 @@ export function assessSearch(facts: SearchFacts): Decision {
     ...ofContention.map(waivable),
     ...(contention.length > 0 ? ofLastChecks(tries) : []),
     ...(plans.isSimulated ? [noProgramRan] : []),
-    ...tries.flatMap(obligationOf),
+    // A plan that had no result at first is not listed as unchecked once a later try has one.
+    ...tries.filter((one) => hasResult(one) || !tries.some((other) => other.title === one.title && hasResult(other))).flatMap(obligationOf),
     ...(isBlind ? [outOfScope(`your application under the faults: add a client, or a probe with the phase "during"`)] : []),
     ...(open.length > 0 ? [outOfScope(`${open.length} of ${count(plans.candidates.length, 'plan')}`)] : []),
     ...linesOfOtherShards(inOtherShards, 'plan').map(outOfScope),
@@ -161,19 +163,26 @@ function ofFaults({ plans: { candidates, missing }, tries, faults, allowPartial,
   return [...ofMissing, ...idle.map((name) => unmeasured(`${name} had nothing to act on. Give it a target, or leave it out of --faults`))]
 }
 
-export function describeFailure({ title, reasons, repeated }: Try): string {
-  const confirmation = repeated === undefined ? 'seen once' : repeated ? 'confirmed by another run' : 'not repeated by another run'
-  return `${title} (${confirmation}): ${reasons[0]}`
+export const isFailure = ({ outcome }: Try): boolean => outcome === 'failed' || outcome === 'unconfirmed'
+
+/** Empty for a failure that needs no second run, such as a lost write. */
+export function confirmationOf({ outcome, repeated }: Try): string {
+  if (repeated !== undefined) return repeated ? ' (confirmed by another run)' : ' (not repeated by another run)'
+  return outcome === 'failed' ? '' : ' (seen once)'
 }
 
+export const describeFailure = (tried: Try): string => `${tried.title}${confirmationOf(tried)}: ${tried.reasons[0]}`
+
 function obligationOf(tried: Try): Obligation[] {
-  const { title, outcome, reasons, observedMs, idleSteps } = tried
+  const { number, title, outcome, reasons, observedMs, idleSteps, plan } = tried
   const observed = observedMs ? `, observed for ${formatDuration(observedMs)} afterwards` : ''
   switch (outcome) {
     case 'passed':
       return [
         { measured: 1, met: title + observed, unmet: title },
-        ...idleSteps.map((name) => outOfScope(`${title}: step "${name}" had no effect`)),
+        ...plan.steps
+          .filter(({ name }) => idleSteps.includes(name))
+          .map(({ name, fault }) => outOfScope(`step "${name}" of try ${number}, which had no effect: ${describeFault(fault)}`)),
       ]
     case 'failed':
       return []

@@ -7,7 +7,7 @@ import { codeOf, messageOf } from '../../../base/errors.js'
 import { YamlError } from '../../../kubernetes/api/codec/yaml.js'
 import { ruleAndObjectId } from '../finding-id.js'
 import type { CheckInput } from '../input/gitops.js'
-import { isOpen } from '../report/text.js'
+import { isOpen } from '../report/findings.js'
 import type { ManifestFinding, ManifestResult } from '../types.js'
 import { withRunsOf } from './combine.js'
 

@@ -4,7 +4,7 @@ import { grouped } from '../../../base/lists.js'
 import { decide, type HiddenCount, type Obligation, outOfScope, unmeasured } from '../../../base/obligations.js'
 import { count } from '../../../faults/verdicts/report/parts.js'
 import { Acceptance, entriesFor } from '../accepted.js'
-import { isOpen } from '../report/text.js'
+import { isOpen } from '../report/findings.js'
 import { byHarm } from '../rules/catalog.js'
 import type { AcceptedManifestFinding, ManifestApplication, ManifestFinding, ManifestResult } from '../types.js'
 

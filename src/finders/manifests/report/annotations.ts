@@ -1,7 +1,7 @@
 /** Formats the result of a manifest check as GitHub Actions workflow commands, which show each finding at its line in a pull request. */
 import type { ManifestResult } from '../types.js'
+import { isOpen } from './findings.js'
 import { inconclusiveText, type PlacedFinding, placedFindings, type RepositoryReportOptions } from './placed.js'
-import { isOpen } from './text.js'
 
 type Properties = Readonly<Record<string, string | number | undefined>>
 

@@ -3,9 +3,10 @@ import { printable } from '../../../kubernetes/why/format.js'
 import { qualifiedId } from '../accepted.js'
 import type { ManifestFinding, ManifestResult, SourceLocation } from '../types.js'
 import { type ReportedFinding, withOneFindingPerCause } from './causes.js'
-import { foldNotes, type ManifestReportOptions, nameOf } from './text.js'
+import { foldNotes, nameOf } from './findings.js'
+import type { ReplayOptions } from './problem.js'
 
-export interface RepositoryReportOptions extends ManifestReportOptions {
+export interface RepositoryReportOptions extends ReplayOptions {
   /** Returns a file's path from the root of the repository, with `/` between names, or undefined if it is not a file there. */
   readonly root: (file: string) => string | undefined
 }

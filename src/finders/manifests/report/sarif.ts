@@ -1,8 +1,8 @@
 /** Formats the result of a manifest check as SARIF 2.1.0, using the subset that GitHub code scanning reads. */
 import { tally } from '../../../base/lists.js'
 import type { ManifestResult, ManifestRule } from '../types.js'
+import { nameOf } from './findings.js'
 import { inconclusiveText, type PlacedFinding, placedFindings, type RepositoryReportOptions } from './placed.js'
-import { nameOf } from './text.js'
 
 const schema = 'https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json'
 
