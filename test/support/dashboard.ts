@@ -16,10 +16,10 @@ function launchChromium() {
 }
 
 /** `problems` collects uncaught errors, policy violations and requests that leave the machine. Assert that it is empty. */
-export async function openPage(t, launch = launchChromium) {
+export async function openPage(t, { launch = launchChromium, ...contextOptions } = {}) {
   const browser = await launch()
   t.teardown(() => browser.close())
-  const context = await browser.newContext({ viewport: { width: 1440, height: 860 }, reducedMotion: 'reduce' })
+  const context = await browser.newContext({ viewport: { width: 1440, height: 860 }, reducedMotion: 'reduce', ...contextOptions })
   const page = await context.newPage()
   page.setDefaultTimeout(60_000)
   const problems: string[] = []

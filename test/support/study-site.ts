@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { openPage, withoutChromium } from './dashboard.js'
-import { launchFirefox, withoutFirefox } from './firefox.js'
+import { launchFirefox, onlyDownload, withoutFirefox } from './firefox.js'
 import { troupe } from './troupe.js'
 
 /** The files in test/study/site/firefox/ set this variable, and then import a test. */
-export const isFirefox = process.env.TROUPE_BROWSER === 'firefox'
+const isFirefox = process.env.TROUPE_BROWSER === 'firefox'
 
 /** For tap's `skip`. */
 export const withoutBrowser = isFirefox ? withoutFirefox : withoutChromium
@@ -43,13 +43,29 @@ export async function serveExport(t, { files = [], gzip = false } = {}) {
   return { url: `http://127.0.0.1:${server.address().port}${base}`, requests }
 }
 
-/** `files` are lessons to export besides the built-in ones. */
-export async function openSite(t, options = {}) {
-  const [site, browser] = await Promise.all([serveExport(t, options), openPage(t, isFirefox ? launchFirefox : undefined)])
+/** `files` are lessons to export besides the built-in ones. `region` has a `locale` and a `timezoneId`. */
+export async function openSite(t, { region = {}, ...options } = {}) {
+  const downloads = mkdtempSync(join(tmpdir(), 'troupe-downloads-'))
+  t.teardown(() => rmSync(downloads, { recursive: true, force: true }))
+  const settings = isFirefox ? { launch: () => launchFirefox(downloads) } : { permissions: ['clipboard-read', 'clipboard-write'] }
+  const [site, browser] = await Promise.all([serveExport(t, options), openPage(t, { ...settings, ...region })])
   await browser.page.setViewportSize({ width: 1024, height: 768 })
   /** `route` is such as 'cluster' or 'lesson?name=aba'. */
   const visit = (route: string) => browser.page.goto(`${site.url}#/${route}`)
-  return { ...browser, ...site, visit }
+  /** Clicks the button, and resolves with the text of the file that it saves. */
+  async function download(button) {
+    if (isFirefox) return button.click().then(() => onlyDownload(downloads))
+    const [saved] = await Promise.all([browser.page.waitForEvent('download'), button.click()])
+    return readFileSync(await saved.path(), 'utf8')
+  }
+  return { ...browser, ...site, visit, download }
+}
+
+/** Replaces an editor's text. Playwright's insertText() would add line breaks in Firefox. */
+export async function paste(editor, text: string) {
+  await editor.press('ControlOrMeta+a')
+  await editor.evaluate((_, copied) => navigator.clipboard.writeText(copied), text)
+  await editor.press('ControlOrMeta+v')
 }
 
 const till = `import assert from 'node:assert/strict'

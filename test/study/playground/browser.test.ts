@@ -2,16 +2,13 @@
 import t from 'tap'
 import { formatLink } from '../../../src/study/playground/link.js'
 import { until } from '../../support/cluster.js'
-import { openSite, withoutBrowser } from '../../support/study-site.js'
+import { openSite, paste, withoutBrowser } from '../../support/study-site.js'
 import { troupe } from '../../support/troupe.js'
 
 t.test('the cluster page', { skip: withoutBrowser }, async (t) => {
-  const { page, problems, screenshot, visit, requests } = await openSite(t, { gzip: true })
   // Neither may affect the run.
-  const devTools = await page.context().newCDPSession(page)
-  await devTools.send('Emulation.setTimezoneOverride', { timezoneId: 'Asia/Kolkata' })
-  await devTools.send('Emulation.setLocaleOverride', { locale: 'tr-TR' })
-  await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+  const abroad = { timezoneId: 'Asia/Kolkata', locale: 'tr-TR' }
+  const { page, problems, screenshot, visit, requests } = await openSite(t, { gzip: true, region: abroad })
   const region = (name) => page.getByRole('region', { name, exact: true })
   const button = (name) => page.getByRole('button', { name, exact: true })
   const feedLine = (hasText) => region('Feed').getByRole('listitem').filter({ hasText })
@@ -40,7 +37,7 @@ t.test('the cluster page', { skip: withoutBrowser }, async (t) => {
 
   await t.test('shows errors, as text', async (t) => {
     const apply = async (yaml) => {
-      await page.getByRole('textbox', { name: 'Manifests' }).fill(yaml)
+      await paste(page.getByRole('textbox', { name: 'Manifests' }), yaml)
       await button('Apply').click()
     }
     await apply('a: b: c')

@@ -7,7 +7,7 @@ import { readLessons, studyFile } from '../../../src/study/drivers/lesson-files.
 import { playModel } from '../../../src/study/user-actors/model/play.js'
 import { until } from '../../support/cluster.js'
 import { solutionOf } from '../../support/labs.js'
-import { openSite, withoutBrowser, writeLesson } from '../../support/study-site.js'
+import { openSite, paste, withoutBrowser, writeLesson } from '../../support/study-site.js'
 import { troupe } from '../../support/troupe.js'
 
 const timeout = 600_000
@@ -31,10 +31,7 @@ t.test('the study site', { skip: withoutBrowser, timeout }, async (t) => {
   }
   const part = (label) => page.getByLabel(label, { exact: true })
   const text = (label) => part(label).textContent()
-  const type = async (code) => {
-    await part('Source code').press('ControlOrMeta+a')
-    await page.keyboard.insertText(code)
-  }
+  const type = (code) => paste(part('Source code'), code)
   const share = async () => {
     await click('Share')
     const link = await part('Link').inputValue()

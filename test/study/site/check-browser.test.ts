@@ -6,7 +6,7 @@ import { nextTurn } from '../../../src/base/platform/event-loop.js'
 import { checkExamples } from '../../../src/study/playground/examples.js'
 import { limits } from '../../../src/study/playground/limits.js'
 import { checkYaml } from '../../../src/study/playground/manifest-check.js'
-import { openSite, withoutBrowser } from '../../support/study-site.js'
+import { openSite, paste, withoutBrowser } from '../../support/study-site.js'
 import { troupe } from '../../support/troupe.js'
 
 t.test('refuses too long a text', (t) =>
@@ -17,11 +17,10 @@ t.test('refuses too long a text', (t) =>
 )
 
 t.test('the check page', { skip: withoutBrowser }, async (t) => {
-  const { page, problems, screenshot, visit, requests } = await openSite(t)
+  const { page, problems, screenshot, visit, requests, download } = await openSite(t)
   await page.setViewportSize({ width: 1440, height: 1000 })
   // An emulated scheme would override the one that the frame gets from the page.
   await page.emulateMedia({ colorScheme: null })
-  await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
   const [drain, rollout] = checkExamples
   const button = (name) => page.getByRole('button', { name, exact: true })
   const open = (name) => page.getByRole('navigation').getByRole('link', { name }).click()
@@ -29,9 +28,7 @@ t.test('the check page', { skip: withoutBrowser }, async (t) => {
   const report = page.frameLocator('iframe[title=Report]')
   const verdict = () => report.locator('.verdict').textContent()
   const check = async (yaml) => {
-    await editor.press('ControlOrMeta+a')
-    await page.evaluate((text) => navigator.clipboard.writeText(text), yaml)
-    await editor.press('ControlOrMeta+v')
+    await paste(editor, yaml)
     await button('Check').click()
   }
 
@@ -62,12 +59,12 @@ t.test('the check page', { skip: withoutBrowser }, async (t) => {
     await button('Line 6').click()
     t.equal(await page.evaluate('getSelection().toString().trim()'), 'minAvailable: 3')
     await screenshot('check-drain')
-    const [saved] = await Promise.all([page.waitForEvent('download'), button('Download').click()])
+    const saved = await download(button('Download'))
     const dir = t.testdir({ 'manifests.yaml': drain.yaml })
     const [input, output] = [join(dir, 'manifests.yaml'), join(dir, 'report.html')]
     await troupe(['check', input, '--report', output], {})
     const expected = readFileSync(output, 'utf8').replaceAll(input, 'manifests.yaml')
-    t.equal(readFileSync(await saved.path(), 'utf8'), expected, 'the command writes the same report')
+    t.equal(saved, expected, 'the command writes the same report')
   })
 
   await t.test('marks an outdated result, and follows the theme', async (t) => {

@@ -138,6 +138,12 @@ t.test('labs on the study site', { skip: withoutBrowser, timeout }, async (t) =>
       const { width, height } = await part(label).boundingBox()
       return (width * height) / (1366 * 768)
     }
+    // The saved score would take a strip of the window.
+    await page.evaluate(() => {
+      for (const key of Object.keys(localStorage)) if (key.startsWith('troupe.study.results:')) localStorage.removeItem(key)
+    })
+    await page.reload()
+    await part('Hash').waitFor()
     await page.locator('.lesson-head h2').click()
     await press('f')
     t.ok((await share('Run')) > 0.88)

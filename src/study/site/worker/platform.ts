@@ -12,11 +12,16 @@ function nextTask(callback: () => void): void {
   turns.port2.postMessage(0)
 }
 
+const backgroundTask = (callback: () => void): void => void scheduler.postTask(callback, { priority: 'background' })
+
+/** Chromium reports unhandled rejections before a background task that was posted earlier, which saves half the time. Firefox does not. */
+const reportsRejectionsFirst = navigator.userAgent.includes('Chrome/')
+
 /** Runs a callback after the pending promise callbacks, and after the task that reports their unhandled rejections. */
 export function turn(callback: () => void): void {
-  // This takes half the time of two messages.
-  if ('scheduler' in globalThis) void scheduler.postTask(callback, { priority: 'background' })
-  else nextTask(() => nextTask(callback))
+  if (!('scheduler' in globalThis)) nextTask(() => nextTask(callback))
+  else if (reportsRejectionsFirst) backgroundTask(callback)
+  else backgroundTask(() => backgroundTask(callback))
 }
 
 const scopes = new Set<{
