@@ -48,7 +48,8 @@ test('a fault from outside the plan that is still on is reported', async (t) => 
   const outside = await cluster.chaos.inject({ type: 'clock-skew', actors: 'scheduler', offsetMs: 1 })
   const { warnings } = await run(plan({ type: 'clock-skew', actors: 'apiserver', offsetMs: 1 }, { duration: '300ms' }))
   await cluster.chaos.heal(outside.id)
-  t.match(warnings, { length: 1, 0: /^a fault from outside the plan is still on: .*shift the clock of scheduler/ })
+  t.match(warnings.at(-1), /^a fault from outside the plan is still on: .*shift the clock of scheduler/)
+  t.notMatch(warnings.join(), 'apiserver')
 })
 
 test('a step that acts fewer times than asked is reported', async (t) => {

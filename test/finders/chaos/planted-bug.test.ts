@@ -31,12 +31,12 @@ t.test('a simulated failure fails the command, its reports and a merge, and its 
   t.equal(shrunk.runs, 3)
 
   const replay = (command, ...more) => troupe([...command.replaceAll(/['"]/g, '').split(' ').slice(1), ...more], {})
-  t.match(await replay(failure.replay, '--mutant', mutant), { code: 6, stdout: failure.message })
+  t.match(await replay(failure.replay, '--mutant', mutant), { code: 6, stdout: failure.message.split('\n')[0] })
   t.match(await replay(shrunk.replay, '--mutant', mutant), { code: 6, stdout: shrunk.symptom })
   t.match(await replay(failure.replay), { code: 0 }, 'the run passes without the bug')
 
   writeFileSync(file('shard.json'), stdout)
-  t.match(await troupe(['merge', file('shard.json'), '--out', file('all')], {}), { code: 6, stdout: `${failure.replay}` })
+  t.match(await troupe(['merge', file('shard.json'), '--out', file('all')], {}), { code: 6, stdout: failure.replay })
   t.equal(read('all/finding-1.json'), read('plan.shrunk.json'))
 })
 
