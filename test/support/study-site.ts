@@ -10,7 +10,7 @@ import { launchFirefox, onlyDownload, withoutFirefox } from './firefox.js'
 import { troupe } from './troupe.js'
 
 /** The files in test/study/site/firefox/ set this variable, and then import a test. */
-const isFirefox = process.env.TROUPE_BROWSER === 'firefox'
+export const isFirefox = process.env.TROUPE_BROWSER === 'firefox'
 
 /** For tap's `skip`. */
 export const withoutBrowser = isFirefox ? withoutFirefox : withoutChromium

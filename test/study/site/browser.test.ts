@@ -7,7 +7,7 @@ import { readLessons, studyFile } from '../../../src/study/drivers/lesson-files.
 import { playModel } from '../../../src/study/user-actors/model/play.js'
 import { until } from '../../support/cluster.js'
 import { solutionOf } from '../../support/labs.js'
-import { openSite, paste, withoutBrowser, writeLesson } from '../../support/study-site.js'
+import { isFirefox, openSite, paste, withoutBrowser, writeLesson } from '../../support/study-site.js'
 import { troupe } from '../../support/troupe.js'
 
 const timeout = 600_000
@@ -143,7 +143,9 @@ t.test('the study site', { skip: withoutBrowser, timeout }, async (t) => {
     await click('Stop the check')
     await workerCount(0)
     t.match(await text('Run'), 'stopped, so it has no result')
-    t.same(problems, [])
+    // Firefox logs the lesson's own rejection, although the worker has handled the event.
+    const unexpected = problems.filter((problem) => !(isFirefox && problem.includes('not awaited')))
+    t.same(unexpected, [])
   })
 
   await t.test('a handler that never returns gets a hint, and is then stopped', async (t) => {
