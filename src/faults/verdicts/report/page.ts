@@ -22,7 +22,3 @@ export function reasonList(reasons: readonly string[], kind = 'reasons'): string
     ? list(reasons)
     : `${list(reasons.slice(0, reasonsShown))}<details class="inline"><summary>and ${rest.length} more</summary>${list(rest)}</details>`
 }
-
-export function listSection(title: string, items: readonly string[] = [], kind?: string): string {
-  return items.length > 0 ? `<section><h2>${title}</h2>${reasonList(items, kind)}</section>` : ''
-}
