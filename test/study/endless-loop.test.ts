@@ -12,7 +12,7 @@ const check = (t, loop) => troupe(['study', 'check', join(t.testdir({ 'loop.mjs'
 t.test('a blocked handler gets a hint long before it is stopped', async (t) => {
   const { code, stdout, stderr } = await check(t, 'for (;;);')
   t.match(stderr, /blocked for \d s\. Does a handler have an endless loop/)
-  t.match(stdout, /^failed: The code blocked for 20 s/)
+  t.match(stdout, /^Outcome: failed \(The code blocked for 20 s/m)
   t.equal(code, 6)
 })
 

@@ -81,16 +81,12 @@ function spend({ drops, duplicates, reorders, delays, partitions, crashes }: Bud
   return left
 }
 
-function withTimer(timers: Slot['timers'], timer: Slot['timers'][number]): Slot['timers'] {
-  const later = timers.findIndex(({ due }) => due > timer.due)
-  return timers.toSpliced(later < 0 ? timers.length : later, 0, timer)
-}
-
 /** Set while an actor's step waits for its callbacks. */
 type Pending = Promise<Transition> | undefined
 
 export class Transition {
   readonly events: ModelEvent[] = []
+  #copiedTimers: Slot['timers'][number][] | undefined
   /** The step of the actor that ran, if one did. */
   step: LocalStep | undefined
   readonly #rules: Rules
@@ -289,6 +285,13 @@ export class Transition {
     return this
   }
 
+  /** Copies the list only once, so that a step that sets many timers takes linear time. */
+  #addTimer(slot: Draft<Slot>, timer: Slot['timers'][number]): void {
+    const timers = slot.timers === this.#copiedTimers ? this.#copiedTimers : [...slot.timers]
+    timers.splice(timers.findLastIndex(({ due }) => due <= timer.due) + 1, 0, timer)
+    slot.timers = this.#copiedTimers = timers
+  }
+
   #perform(slot: Draft<Slot>, effect: Effect): void {
     const world = this.#world
     const { evidence } = this.#rules
@@ -301,8 +304,7 @@ export class Transition {
         return
       case 'timer':
         evidence.timer(effect.site, 'set')
-        slot.timers = withTimer(timers, { id: effect.id, site: effect.site, ms: effect.ms, due: world.now + effect.ms })
-        return
+        return this.#addTimer(slot, { id: effect.id, site: effect.site, ms: effect.ms, due: world.now + effect.ms })
       case 'cancel':
         for (const { id, site } of timers) if (id === effect.id) evidence.timer(site, 'cancelled')
         slot.timers = timers.filter(({ id }) => id !== effect.id)
