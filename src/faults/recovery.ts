@@ -49,7 +49,9 @@ const killReportMs = 2_000
 export function problemOf(kind: 'invariant' | 'convergence', violation: Violation): Problem {
   const label = kind === 'invariant' ? 'invariant violated' : 'not converged'
   const subject = violation.invariant
-  return { kind, subject, symptom: `${label}: ${subject}`, message: `${label}: ${describeViolation(violation)}` }
+  const unrecovered = `${violation.objects.join(', ')} did not recover: ${violation.message}`
+  const message = kind === 'invariant' ? `${label}: ${describeViolation(violation)}` : unrecovered
+  return { kind, subject, symptom: `${label}: ${subject}`, message }
 }
 
 const notConverged = (violation: Violation): Problem => problemOf('convergence', violation)

@@ -144,5 +144,5 @@ t.test('only a load balancer that nothing serves gets an event that names the ad
   await apply(service('unserved', { type }))
   const list = () => client.list('events', { fieldSelector: 'reason=NoLoadBalancerProvider' })
   await until('the event is there', async () => (await list()).some(({ involvedObject }) => involvedObject.name === 'unserved'))
-  t.match(await list(), { length: 1, 0: { message: '--addons cloud', type: 'Warning' } })
+  t.match(await list(), { length: 1, 0: { message: 'add-on "cloud"', type: 'Warning' } })
 })

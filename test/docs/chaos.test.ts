@@ -23,7 +23,7 @@ t.test('the library example passes', { timeout }, async (t) => {
 
 t.test("the reference's trigger fires", { timeout }, async (t) => {
   const { sh } = docExamples(t, 'docs/reference/chaos-plans.md')
-  t.match((await sh('troupe chaos run trigger.yaml --ephemeral')).stdout, /^Faults +1-kill: 1 ×/m)
+  t.match((await sh('troupe chaos run trigger.yaml --ephemeral')).stdout, /^Faults: +1-kill: 1 ×/m)
 })
 
 t.test('kubectl injects and heals the partition', { timeout, skip: noKubectl() }, async (t) => {

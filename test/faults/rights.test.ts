@@ -252,7 +252,7 @@ test("a user's verdict reports their own failure, and nothing of other namespace
   await cluster.apply(stuck('mine', 'team'))
   const verdict = await until('the verdict', async () => (await read(object)).status.verdict)
   t.match(verdict, { outcome: 'failed', acknowledged: 0 })
-  t.match(verdict.reasons.join(), /not converged.*team\/mine/)
+  t.match(verdict.reasons.join(), /team\/mine\S* did not recover/)
   t.match(verdict.notChecked.join(), /other namespaces/)
   t.notMatch(JSON.stringify(verdict), /confidential/)
 })

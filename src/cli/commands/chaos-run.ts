@@ -8,7 +8,7 @@ import { ephemeralCluster } from '../../finders/chaos/temporary-cluster.js'
 import { writeText } from '../../kernel/trace/drivers/save.js'
 import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { runningCluster } from '../local-clusters/running-plan-cluster.js'
-import { note } from '../report-output.js'
+import { clearProgress, note } from '../report-output.js'
 import { checkRunFlags, type RunOptions } from './chaos-options.js'
 import { printProgress } from './chaos-progress.js'
 import { checkOutputs, conclude, failedStartKeeper } from './chaos-results.js'
@@ -41,6 +41,7 @@ export async function run(options: RunOptions & { readonly name: string }, path:
     const { outcome } = result.verdict
     return outcome === 'aborted' ? exitCodes.violated : exitCodeByOutcome[outcome]
   } finally {
+    clearProgress()
     await cluster.close()
   }
 }

@@ -14,7 +14,7 @@ import { ifRewritable, writeText } from '../../kernel/trace/drivers/save.js'
 import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { runningCluster } from '../local-clusters/running-plan-cluster.js'
 import { print } from '../output.js'
-import { note, showProgress } from '../report-output.js'
+import { clearProgress, note, showProgress } from '../report-output.js'
 import { checkSearchFlags, type RunOptions } from './chaos-options.js'
 import { printProgress } from './chaos-progress.js'
 import { checkOutputs, conclude, failedStartKeeper, keepReport, writeReports } from './chaos-results.js'
@@ -49,7 +49,7 @@ export async function search(flags: RunOptions, path: string | undefined): Promi
       },
     },
     dryRun ? listPlans : searchAndReport,
-  )
+  ).finally(clearProgress)
 }
 
 /** A terminal shows each step in its one line of progress. A log gets the steps only with --verbose. */

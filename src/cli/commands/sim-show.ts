@@ -6,6 +6,7 @@ import { producerOf, troupeVersion } from '../../base/version.js'
 import { type Coverage, missing } from '../../cluster/sim/coverage.js'
 import type { RunResult, RunSpec } from '../../cluster/sim/run.js'
 import { hasCrashed, hasFailed } from '../../cluster/sim/tally.js'
+import { describeStep } from '../../faults/plan/describe-fault.js'
 import type { Block, Report, ReportProblem } from '../../faults/verdicts/report/model.js'
 import { without } from '../../faults/verdicts/report/parts.js'
 import { blockLines, problemLines, textOf } from '../../faults/verdicts/report/text.js'
@@ -18,6 +19,8 @@ export interface CompletedRun {
   readonly result: RunResult
 }
 
+const faultsMax = 10
+
 interface OutputFlags {
   readonly json?: boolean | undefined
   readonly verbose?: boolean | undefined
@@ -25,10 +28,10 @@ interface OutputFlags {
 }
 
 /** Prints one run: a failure as a problem of the report, and any other run as a line with its remarks. */
-export function show(completed: CompletedRun, json: boolean): void {
+export function show(completed: CompletedRun, { json = false, verbose }: OutputFlags): void {
   const { result } = completed
   const { coverage: _, goals: __, ...shown } = result
-  const options = textOptionsFor(process.stdout, true)
+  const options = textOptionsFor(process.stdout, verbose)
   const about = { title: 'Faults', lines: result.about === undefined ? [] : [result.about] }
   const remarks = [about, ...remarkBlocks(result), ...(hasCrashed(result) ? [replayBlock(completed)] : [])]
   print(shown, json, () =>
@@ -45,7 +48,7 @@ function problemOf(completed: CompletedRun): ReportProblem {
     status: 'failed',
     headline,
     blocks: [
-      { title: 'Faults', lines: [result.about ?? result.faults ?? []].flat() },
+      { title: 'Faults', lines: result.about === undefined ? result.plan?.steps.map(describeStep) : [result.about], linesMax: faultsMax },
       ...(spec.skip || result.plan ? remainingOf(result, spec.skip) : []),
       { title: 'Steps', lines: result.explanation, form: 'aligned' },
       { title: 'Evidence', lines: evidence, form: 'aligned' },

@@ -16,7 +16,6 @@ import { DirectedTally, hasFailed, isNotable, Tally } from '../../cluster/sim/ta
 import { parsePlanText } from '../../faults/plan/parse-plan.js'
 import { formatPlan, type Plan } from '../../faults/plan/plan.js'
 import { inPlanFile } from '../../faults/plan/plan-reader.js'
-import { without } from '../../faults/verdicts/report/parts.js'
 import { blockLines } from '../../faults/verdicts/report/text.js'
 import { writeText } from '../../kernel/trace/drivers/save.js'
 import { readTextFile } from '../../kubernetes/client/drivers/user-file.js'
@@ -87,9 +86,15 @@ async function search(options: SimOptions): Promise<number> {
     const log = options.log && createRunLog(options.log, (await import('../../cluster/sim/simulation.js')).epochMs)
     const completed = await runOnThisThread(spec, own, verbose, log)
     if (log) process.stdout.write(log.text())
-    show(completed, json)
+    show(completed, options)
     await reportCoverage(options, completed.result.coverage)
-    return finish([completed], options, own, completed.result, () => json || showRunOutcome(completed, options))
+    return finish(
+      [completed],
+      options,
+      own,
+      completed.result,
+      () => json || showAssessment(completed.result, options, `seed ${completed.result.seed}`),
+    )
   }
   const specs = function* () {
     for (let n = 0; seeds === undefined || n < seeds; n++) yield specOf(options, n, plan)
@@ -110,13 +115,8 @@ async function search(options: SimOptions): Promise<number> {
   return finish(failed, options, own, { ...assessment, interrupted }, () => showAssessment(assessment, options, summary, speed))
 }
 
-function showIfNotable(completed: CompletedRun, { json = false, verbose }: SimOptions): void {
-  if (json || verbose || isNotable(completed.result) || completed.result.warnings) show(completed, json)
-}
-
-/** The run's own entry has already listed what it did not check. */
-function showRunOutcome({ result }: CompletedRun, options: SimOptions): void {
-  showAssessment({ ...result, notChecked: without(result.notChecked, result.unchecked ?? []) }, options, `seed ${result.seed}`)
+function showIfNotable(completed: CompletedRun, options: SimOptions): void {
+  if (options.json || options.verbose || isNotable(completed.result) || completed.result.warnings) show(completed, options)
 }
 
 const interruption = unmeasured('the rest of the search, which was interrupted')
@@ -249,9 +249,10 @@ async function exhaustModel(options: SimOptions, spec: RunSpec, scenario: Scenar
     { depth, states },
     { turn: nextTurn },
   )
-  if (counterexample) show(await runOnThisThread({ ...spec, strategy: 'random', schedule: counterexample.schedule }, scenario, false), json)
+  if (counterexample)
+    show(await runOnThisThread({ ...spec, strategy: 'random', schedule: counterexample.schedule }, scenario, false), options)
   else if (json) printJson({ outcome, checked, notChecked, summary, covered, troupeVersion })
-  if (!json) showAssessment({ outcome, checked, notChecked }, options, summary)
+  if (!json) showAssessment({ outcome, checked, notChecked }, { ...options, shrink: true }, summary)
   return exitCodeByOutcome[outcome]
 }
 
@@ -291,25 +292,25 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
       'NotDeterministic',
       `An interleaving failed, but its replay passed. Check for real timers, I/O, Date.now(), Math.random() or state in module variables.\n${failed.result.message}`,
     )
-  show(completed, json)
+  show(completed, options)
   return finish([completed], options, scenario, found, showOutcome)
 }
 
 /** Returns the exit code. With --shrink, it minimizes the first failure before it shows the outcome. */
 async function finish(
   completed: readonly CompletedRun[],
-  { json = false, shrink = false }: SimOptions,
+  options: SimOptions,
   own: Scenario | undefined,
   { interrupted = false, outcome }: { readonly interrupted?: boolean; readonly outcome: Outcome },
   showOutcome: () => unknown,
 ): Promise<number> {
   const first = completed.find(({ result }) => hasFailed(result))
-  if (first && shrink) await showShrunk(first, own, json)
+  if (first && options.shrink) await showShrunk(first, own, options)
   showOutcome()
   return !first && interrupted ? 128 + constants.signals.SIGINT : exitCodeByOutcome[outcome]
 }
 
-async function showShrunk(first: CompletedRun, own: Scenario | undefined, json: boolean): Promise<void> {
+async function showShrunk(first: CompletedRun, own: Scenario | undefined, options: SimOptions): Promise<void> {
   const { minimize } = await import('../../finders/minimize.js')
   const checker = (await import('../../cluster/sim/run.js')).checkerOf(own)
   const run = async (spec: RunSpec) => (await runOnThisThread(spec, own, false)).result
@@ -325,8 +326,8 @@ async function showShrunk(first: CompletedRun, own: Scenario | undefined, json: 
     return
   }
   process.stderr.write(`Smallest failing run after ${tries} attempts:\n`)
-  show({ spec, result }, json)
-  if (result.plan && !json) process.stdout.write(`${formatPlan(result.plan)}\n`)
+  show({ spec, result }, options)
+  if (result.plan && !options.json) process.stdout.write(`${formatPlan(result.plan)}\n`)
 }
 
 async function reportCoverage({ coverage: where }: SimOptions, coverage: Coverage | undefined): Promise<void> {

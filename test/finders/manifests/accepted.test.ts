@@ -65,7 +65,7 @@ t.test('an id of 0.5.0 accepts the only finding that has it, and otherwise none'
   const two = withRoutes({ 'old.test': 81, 'shop.test': 82 })
   const result = await check(two, older)
   t.strictSame([result.outcome, result.accepted[0].replacements], ['failed', idsOf(result)])
-  const printed = JSON.parse(`[${/^Ambiguous entry: .*?: (\{.*)$/m.exec(textReport(result))[1]}]`)
+  const printed = JSON.parse(`[${/^Entries: +Ambiguous entry: .*?: (\{.*)$/m.exec(textReport(result))[1]}]`)
   t.strictSame(printed, idsOf(result).map(entry))
   t.equal((await check(two, ...idsOf(result))).outcome, 'passed')
 })
@@ -73,7 +73,11 @@ t.test('an id of 0.5.0 accepts the only finding that has it, and otherwise none'
 t.test('an entry does not accept the same mistake in a second application', async (t) => {
   const application = (name) =>
     named('argoproj.io/v1alpha1', 'Application', name, {
-      spec: { source: { repoURL: 'https://git.example.test/shop', path: name }, destination: { namespace: 'default' } },
+      spec: {
+        project: 'default',
+        source: { repoURL: 'https://git.example.test/shop', path: name },
+        destination: { server: 'https://kubernetes.default.svc', namespace: 'default' },
+      },
     })
   const yaml = (objects) => objects.map((one) => JSON.stringify(one)).join('\n---\n')
   const app = () => ({ 'app.yaml': yaml(withRoutes({ 'old.test': 81 })) })

@@ -51,7 +51,10 @@ t.test('a replay keeps --fail-on and --exclude', async (t) => {
   const input = deployment.replace('replicas: 2', 'replicas: 1')
   const first = sh(`troupe check - bad.yaml --exclude 'b*.yaml' --fail-on single-replica ${short} --json`, input)
   t.equal(first.status, 6)
-  t.match(sh(JSON.parse(first.stdout).findings[0].replayCommand, input), { status: 6, stdout: /Id: +single-replica.*--exclude: bad.yaml/s })
+  t.match(sh(`${JSON.parse(first.stdout).findings[0].replayCommand} --verbose`, input), {
+    status: 6,
+    stdout: /Id: +single-replica.*--exclude: bad.yaml/s,
+  })
 })
 
 t.test('a finding, its replay and its reports', async (t) => {

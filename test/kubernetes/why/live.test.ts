@@ -119,7 +119,7 @@ t.test('a cluster with two API servers', { timeout: 300_000 }, async (t) => {
     t.equal(result.verdict.outcome, 'failed')
     t.match(
       reportText(result),
-      /Causes +Why \w+ default\/web.*:\n +(troupe-chaos \(\S+\) +deleted Pod|kubectl \(\S+\) +created Deployment) web/,
+      /Causes: +Why \w+ default\/web.*:\n +(troupe-chaos \(\S+\) +deleted Pod|kubectl \(\S+\) +created Deployment) web/,
     )
   })
 
