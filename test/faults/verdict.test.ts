@@ -105,7 +105,7 @@ test('a Deployment that reports pods it does not have is named', async (t) => {
   const { verdict } = await runAround(cluster, () =>
     Promise.all(pods.map(({ metadata }) => client.delete(`pod/${metadata.name}`, { gracePeriodSeconds: 0 }))),
   )
-  t.match(verdict, { outcome: 'failed', reasons: [/Deployment default\/web: status reports 4\/4 pods ready, but 0 exist/] })
+  t.match(verdict, { outcome: 'failed', reasons: [/Deployment default\/web did not recover: status reports 4\/4 pods ready, but 0 exist/] })
 })
 
 test('an actor that stays down fails the run', async (t) => {
