@@ -187,3 +187,12 @@ t.test("only a kubelet's part of a Node counts as a heartbeat", async (t) => {
   const verdicts = changes.map((change) => isHeartbeat({ type: 'MODIFIED', previous, object: { ...previous, ...change } }))
   t.strictSame(verdicts, [true, false, false])
 })
+
+t.test("a taint that waits for its zone's eviction rate is no dropped event", async (t) => {
+  const status = { conditions: [{ type: 'Ready', status: 'False' }] }
+  const found = await checkAfter(async (user) => {
+    for (const name of ['a', 'b']) await user.create(api.nodes, name, { status })
+  })
+  t.strictSame(found.violations, [])
+  t.ok(found.confirmed.includes('node-lifecycle-controller'))
+})

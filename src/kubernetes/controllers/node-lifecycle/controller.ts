@@ -4,7 +4,7 @@
  * lastHeartbeatTime. Heartbeats are timed by the controller's clock, because node clocks are not trusted.
  */
 
-import { asCheck, type TimerPurpose } from '../../../base/clock.js'
+import { asCheck, asTimer, type TimerPurpose } from '../../../base/clock.js'
 import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import { formatTime } from '../../api/meta/time.js'
@@ -148,6 +148,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   // A kubelet that still reports owns the readiness of its pods. As upstream, they stay Ready if it falls silent after reporting NotReady.
   if (isFirstCheck && readyNow === 'Unknown') state.lost.add(key)
   if (readyNow !== 'Unknown') state.lost.delete(key)
+  const heldBackMs = evictionWaitMs(kit, state, node)
   // After a change of readiness, wait until the watch event has updated the zone's counts.
   if (readyNow === readyBefore)
     try {
@@ -156,8 +157,12 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     } finally {
       if (state.lost.has(key) || (isFirstCheck && readyNow === 'False')) await markPodsNotReady(dueToReadiness(kit, node), state, node)
     }
-  const purpose = readyNow === 'True' ? whileReady(kit, state, node) : undefined
-  return { requeueAfterMs: kit.settings.nodeMonitorMs ?? monitorPeriodMs, purpose }
+  const periodMs = kit.settings.nodeMonitorMs ?? monitorPeriodMs
+  if (readyNow === 'True') return { requeueAfterMs: periodMs, purpose: whileReady(kit, state, node) }
+  // A restart forgets the rate limit, so the barrier must be able to tell this wait from a health check that has nothing to do.
+  if (heldBackMs > 0 && heldBackMs <= 2 * periodMs)
+    return { requeueAfterMs: heldBackMs, purpose: asTimer(`the eviction rate limit of ${key}`) }
+  return { requeueAfterMs: periodMs }
 }
 
 /** Only a kubelet that runs as one of the cluster's actors is known to send its next heartbeat. */
@@ -223,7 +228,7 @@ async function markPodsNotReady(kit: ControllerKit, { pods }: State, node: Node)
 }
 
 async function updateTaints(kit: ControllerKit, state: State, node: Node): Promise<void> {
-  const mayEvict = !state.breaker?.isOpen && wantedNoExecute(node) !== undefined && tryAcquireEviction(kit, state, node)
+  const mayEvict = !state.breaker?.isOpen && tryAcquireEviction(kit, state, node)
   const wanted = wantedTaints(node, mayEvict, kit.now())
   const taints = state.zones.allDisrupted ? withoutEvictionTaints(wanted) : wanted
   const labels = outdatedLabels(node)
@@ -234,13 +239,19 @@ async function updateTaints(kit: ControllerKit, state: State, node: Node): Promi
   kit.writes.wrote(node.metadata.name, state.nodes, await client.patch(nodesResource, node.metadata.name, 'merge', patch))
 }
 
-/** Reports whether the zone's rate limit allows a NoExecute taint on this node now, and consumes the allowance if so. */
-function tryAcquireEviction({ context, settings }: ControllerKit, { zones, lastEviction }: State, node: Node): boolean {
-  if (node.spec?.taints?.some(({ key, effect }) => effect === 'NoExecute' && key === wantedNoExecute(node))) return false
+/** How long the zone's rate limit holds back the node's NoExecute taint. It is infinite if no such taint is to be added. */
+function evictionWaitMs({ context, settings }: ControllerKit, { zones, lastEviction }: State, node: Node): number {
+  const wanted = wantedNoExecute(node)
+  const isTainted = node.spec?.taints?.some(({ key, effect }) => effect === 'NoExecute' && key === wanted)
   const zone = zoneOf(node)
-  const rate = zones.evictionRate(zone, settings.eviction)
-  const now = context.clock.monotonic()
-  if (rate === 0 || now - (lastEviction.get(zone) ?? Number.NEGATIVE_INFINITY) < 1000 / rate) return false
-  lastEviction.set(zone, now)
+  const rate = wanted === undefined || isTainted ? 0 : zones.evictionRate(zone, settings.eviction)
+  if (rate === 0) return Number.POSITIVE_INFINITY
+  return Math.max(0, (lastEviction.get(zone) ?? Number.NEGATIVE_INFINITY) + 1000 / rate - context.clock.monotonic())
+}
+
+/** Reports whether the zone's rate limit allows a NoExecute taint on this node now, and consumes the allowance if so. */
+function tryAcquireEviction(kit: ControllerKit, state: State, node: Node): boolean {
+  if (evictionWaitMs(kit, state, node) > 0) return false
+  state.lastEviction.set(zoneOf(node), kit.context.clock.monotonic())
   return true
 }
