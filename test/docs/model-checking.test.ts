@@ -41,5 +41,5 @@ t.test('the fixed acceptor passes', { timeout }, async (t) => {
   const code = readFileSync(join(dir, 'paxos.mjs'), 'utf8')
   const [load, store] = block('Find and shrink a failure', 'js').split('\n')
   writeFileSync(join(dir, 'fixed.mjs'), code.replace(/let promised = .*/, load).replace(/const promise = .*/, store))
-  t.match((await sh('troupe study check fixed.mjs')).stdout, /^Outcome: passed \(No failure in 3001 runs/)
+  t.match((await sh('troupe study check fixed.mjs')).stdout, /^Checked: .*agreement.*\nOutcome: passed \(No failure in 3001 runs/)
 })

@@ -30,7 +30,9 @@ export async function shrink(options: RunOptions, cluster: PlanCluster, failed: 
   const run = async (plan: Plan): Promise<ChaosResult> => {
     const result = await cluster.run(plan, { mayIdle: true, onEvent: () => {} })
     const steps = plan.steps.map(({ name, forMs }) => (forMs === undefined ? name : `${name} for ${formatDuration(forMs)}`))
-    showProgress(`Shrinking (Ctrl-C stops it): ${steps.join(', ') || 'no faults'}: ${result.verdict.outcome}`)
+    showProgress(
+      `Shrinking: it ${result.verdict.outcome === 'failed' ? 'still fails' : 'does not fail'} with ${steps.join(', ') || 'no faults'}`,
+    )
     return result
   }
   const file = shrunkFileOf(options, failed.plan)

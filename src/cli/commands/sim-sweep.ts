@@ -57,6 +57,7 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
   let events = 0
   let virtualMs = 0
   let judged: number | undefined
+  const done = (): string => `${runs}${of === undefined || runs === of ? '' : ` of ${of}`} ${what}`
   try {
     const start = (spec: RunSpec): Promise<CompletedRun> =>
       pool.run<RunResult>('simulate', spec, cancel.signal).then((result) => ({ spec, result }), lost(spec))
@@ -73,7 +74,7 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
       clearProgress()
       onRun(completed)
       if (hasFailed(result)) failed.push(completed)
-      showFrequentProgress(`${runs}${of === undefined ? '' : ` of ${of}`} ${what}, ${failed.length} failed`)
+      showFrequentProgress(`So far: ${done()}, ${failed.length} failed`)
       if (failed.length > 0 && untilFail) break
     }
   } catch (error) {
@@ -91,7 +92,7 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
     ...(inconclusive > 0 ? [`${inconclusive} inconclusive`] : []),
     ...(crashed > 0 ? [`${crashed} with a crashed actor`] : []),
   ]
-  const summary = `${interrupted ? 'Interrupted after ' : ''}${runs} ${what} in ${seconds.toFixed(1)} s: ${counts.join(', ')}`
+  const summary = `${interrupted ? 'Interrupted after ' : ''}${done()} in ${seconds.toFixed(1)} s: ${counts.join(', ')}`
   const speed =
     `${Math.round((runs * 60) / seconds)} ${what}/min, ${Math.round(events / seconds)} events/s, ` +
     `${(virtualMs / 1000 / seconds).toFixed(1)} simulated seconds per second${judged === undefined ? '' : `, ${judged} operations checked`}`

@@ -216,7 +216,7 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
   const points = all.slice(0, most)
   const kinds = new Set(all.map(({ kind }) => kind)).size
   const rest = points.length < all.length ? ` of ${kinds} kinds; running ${points.length} (use --points ${all.length} to run all)` : ''
-  process.stderr.write(`Found ${all.length} fault injection points${rest}\n`)
+  process.stderr.write(`Found ${all.length} points at which to inject a fault${rest}\n`)
   const tally = new DirectedTally(prepared)
   const { failed, coverage, interrupted, summary, speed } = await sweep({
     specs: points.map(({ number }) => ({ ...spec, strategy: `directed:${number}` })),

@@ -26,12 +26,21 @@ export async function check(file: string, flags: CheckFlags): Promise<number> {
   const { trace: recorded, ...result } = await checkFile(file, { ...request, budgetMs }, onProgress).finally(clearProgress)
   if (trace !== undefined && recorded) await saveTrace(trace, recorded)
   const replay = result.counterexample && `troupe study check ${shellOf(process).word(file)} ${replayFlags(result.counterexample)}`
-  print({ ...result, replay }, json, () => textOf(reportOf(result, replay), textOptionsFor(process.stdout, false)))
+  const isSample = result.outcome === 'passed' && flags.strategy !== 'exhaustive' && flags.schedule === undefined
+  const options = { ...textOptionsFor(process.stdout, false), hint: isSample ? '--strategy exhaustive tries every order' : undefined }
+  print({ ...result, replay }, json, () => textOf(reportOf(result, replay), options))
   return exitCodeByOutcome[result.outcome]
 }
 
-const reportOf = ({ outcome, summary, counterexample, skipped = [] }: Checked, replay: string | undefined): Report => ({
-  ...{ title: 'troupe study check', outcome, summary, reasons: [], checked: [], notChecked: skipped },
+const reportOf = ({ outcome, summary, counterexample, skipped = [], checked = [] }: Checked, replay: string | undefined): Report => ({
+  ...{
+    title: 'troupe study check',
+    outcome,
+    summary,
+    reasons: [],
+    checked: checked.filter((line) => !summary.includes(line)),
+    notChecked: skipped,
+  },
   problems: counterexample ? [counterexampleProblem(counterexample, replay)] : [],
   producer: producerOf({ troupeVersion }),
 })

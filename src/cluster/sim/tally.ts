@@ -148,6 +148,8 @@ export class DirectedTally extends Tally {
         const hasPoints = points.some(({ actor }) => actors.includes(actor))
         return (hasPoints ? unmeasured : outOfScope)(`no fault was tested on "${name}"`)
       })
-    return { ...super.assess([...left, ...untested, ...bounds, ...hiddenLine(hidden)]), hidden }
+    const assessment = super.assess([...left, ...untested, ...bounds, ...hiddenLine(hidden)])
+    const compared = assessment.checked.length > 0 ? ['that a run with one fault keeps the invariants, and ends like the run without'] : []
+    return { ...assessment, checked: [...compared, ...assessment.checked], hidden }
   }
 }

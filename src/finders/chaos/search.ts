@@ -134,7 +134,7 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
       budgetMs: given.budget,
       spentMs: () => budget.spentMs(),
       onProgress: ({ passed, required }) =>
-        report({ type: 'simulation', message: `Simulator: ${passed}${passed > required ? '' : ` of ${required}`} runs have passed` }),
+        report({ type: 'simulation', message: `Simulator: ${passed}${passed > required ? '' : ` of ${required}`} runs done` }),
     })
   return {
     settings,

@@ -114,7 +114,7 @@ function chooseWitnesses(
   const { shrink = false, onProgress } = check
   const isFinding = ({ sighting }: Witness): boolean => !sighting.isNote
   const all = trials.flatMap((trial) => trial.report.sightings.map((sighting): Witness => ({ trial, sighting })))
-  if (all.some(isFinding)) onProgress?.('Shortening the stories')
+  if (all.some(isFinding)) onProgress?.('Looking for the fewest steps to each finding')
   const byId = grouped(all, ({ sighting }) => findingId(sighting))
   const chosen = [...byId].map(([id, candidates]) => {
     const witness = candidates.find(isFinding) ?? (candidates[0] as Witness)

@@ -1,4 +1,5 @@
 /** Loads a student's code and checks it. This runs inside the thread or process that was started for the job. */
+
 import { CodedError } from '../../base/errors.js'
 import { nextTurn } from '../../base/platform/event-loop.js'
 import { importUserModule } from '../../base/platform/user-module.js'
@@ -69,14 +70,12 @@ export async function performJob(job: Job, count: Counters, { beforeSolution, on
     const system = await loadSystem(file)
     if (schedule !== undefined) return { checked: reportOf(await replayModel(system, { ...options, seed, schedule })) }
     const { strategy, depth, states, shrink } = job
-    if (strategy === 'exhaustive')
-      return { checked: reportOf(await exhaustModel(system, { ...options, onProgress: undefined, seed: seed ?? '1', depth, states })) }
     const known = readLesson(file).schedule
-    return {
-      checked: reportOf(
-        await checkModel(system, { ...options, schedules: known ? [known] : [], shrinkStepsMax: shrink === false ? 0 : undefined }),
-      ),
-    }
+    const result =
+      strategy === 'exhaustive'
+        ? await exhaustModel(system, { ...options, onProgress: undefined, seed: seed ?? '1', depth, states })
+        : await checkModel(system, { ...options, schedules: known ? [known] : [], shrinkStepsMax: shrink === false ? 0 : undefined })
+    return { checked: { ...reportOf(result), checked: result.checked } }
   }
   if (type === 'lab') return { lab: summaryOf(await loadLab(file)) }
   const expected = labName === undefined ? undefined : await loadLab(labName)

@@ -26,6 +26,8 @@ export interface Checked {
   readonly counterexample?: Counterexample
   readonly messages?: MessageCounts | undefined
   readonly skipped?: readonly string[]
+  /** What a search of a system has measured. */
+  readonly checked?: readonly string[]
 }
 
 export interface Grade {

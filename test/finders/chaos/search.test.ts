@@ -43,7 +43,7 @@ t.test('it passes only after the strong faults', async (t) => {
   t.equal(await summaryOf(() => false, { runsMax: 1, allowPartial: true }), 'a passed')
   t.equal(await summaryOf((runs) => runs.endsWith('b') && result('inconclusive', 'load')), 'abbcabb inconclusive')
   const partly = result('passed', undefined, { steps: [{ hits: 1 }, { name: 'a', hits: 0 }] })
-  t.match((await searchWith(() => partly)).notChecked.join('\n'), 'step "a" of try 1, which had no effect: delete the pods in default')
+  t.match((await searchWith(() => partly)).notChecked.join('\n'), 'a fault of try 1 that never got to act: delete the pods in default')
   const idle = result('inconclusive', 'idle', { steps: [{ injections: 1, hits: 0 }] })
   t.equal(await summaryOf(() => idle, { allowPartial: true }), 'aabbcaa inconclusive')
 })

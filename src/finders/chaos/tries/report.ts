@@ -5,7 +5,6 @@ import { type FailureContext, failureOfRun, faultBlocks } from '../../../faults/
 import { runReport } from '../../../faults/report/run-report.js'
 import { testCasesOf } from '../../../faults/report/test-cases.js'
 import type { ChaosResult } from '../../../faults/result.js'
-import { formatDuration } from '../../../faults/verdicts/duration.js'
 import { tableHtml } from '../../../faults/verdicts/report/html.js'
 import type { Block, Report, ReportProblem } from '../../../faults/verdicts/report/model.js'
 import { count, without } from '../../../faults/verdicts/report/parts.js'
@@ -59,8 +58,8 @@ const isTryOf = (run: ChaosResult, { outcome, plan }: Try): boolean =>
 function summaryOf({ seed, tries, simulation, searchMs }: SearchSummary): string {
   const ended = simulation ? simulation.passed + simulation.others.filter(({ outcome }) => outcome !== 'unfinished').length : 0
   const simulated = ended > 0 ? `${count(ended, 'simulated run')} and ` : ''
-  const time = searchMs === undefined ? '' : ` in ${formatDuration(Math.round(searchMs / 1_000) * 1_000)}`
-  return `${simulated}${tries.length} live ${tries.length === 1 ? 'try' : 'tries'}${time}, seed ${seed}`
+  const time = searchMs === undefined ? '' : ` in ${Math.round(searchMs / 1_000)} s`
+  return `${simulation ? "Troupe's own actors: " : ''}${simulated}${tries.length} live ${tries.length === 1 ? 'try' : 'tries'}${time}, seed ${seed}`
 }
 
 const withoutEvidence = ({ reasons: [headline = 'the try failed'], plan }: Try): ReportProblem => ({

@@ -182,7 +182,7 @@ function obligationOf(tried: Try): Obligation[] {
         { measured: 1, met: title + observed, unmet: title },
         ...plan.steps
           .filter(({ name }) => idleSteps.includes(name))
-          .map(({ name, fault }) => outOfScope(`step "${name}" of try ${number}, which had no effect: ${describeFault(fault)}`)),
+          .map(({ fault }) => outOfScope(`a fault of try ${number} that never got to act: ${describeFault(fault)}`)),
       ]
     case 'failed':
       return []

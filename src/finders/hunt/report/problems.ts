@@ -114,6 +114,6 @@ function timerHints({ differences, failures }: Finding, { repairWaitMs }: HuntRe
   const mayHeal = differences.length > 0 && differences.every(isRepairable) && !failures.some(({ check }) => check === noRetry)
   if (!mayHeal || repairWaitMs === undefined) return []
   return [
-    `Nothing repaired it within ${formatDuration(repairWaitMs)}. If the operator has a slower timer, raise --repair-timeout above it.`,
+    `Nothing repaired it within ${formatDuration(repairWaitMs)} (--recovery plus --repair-timeout). If the operator has a slower timer, set --repair-timeout above its period.`,
   ]
 }

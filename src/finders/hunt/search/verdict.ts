@@ -146,9 +146,7 @@ function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards 
   return [
     ...(tolerated > 0 ? [`the unconfirmed failures that are accepted or below --fail-on (${tolerated})`] : []),
     ...(short > 0
-      ? [
-          `later changes, and what the operator remembers of earlier ones, in ${count(short, 'short run')} of only a part of the workload (see --whole-runs)`,
-        ]
+      ? [`bugs that need the other changes: ${count(short, 'short run')} made only the changes around the fault (--whole-runs makes all)`]
       : []),
     ...idle.map(({ description, symptoms = [] }) => `${description}: ${symptoms.join(', ')}`),
     ...(inherited > 0 ? [`the fault's effect at the points that an earlier release passed (${inherited})`] : []),

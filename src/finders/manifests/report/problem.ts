@@ -2,7 +2,7 @@
 import { clipped, linesHtml } from '../../../faults/verdicts/report/html.js'
 import type { ReportProblem } from '../../../faults/verdicts/report/model.js'
 import { count, some } from '../../../faults/verdicts/report/parts.js'
-import type { Explanation } from '../../../kubernetes/why/explanation.js'
+import type { Blocker, Explanation } from '../../../kubernetes/why/explanation.js'
 import { blockerLines, explanationLines, formatExplanation } from '../../../kubernetes/why/format.js'
 import type { ManifestFinding, StoryLine } from '../types.js'
 import type { ReportedFinding } from './causes.js'
@@ -63,9 +63,14 @@ function storyHtml(story: readonly StoryLine[]): string {
   return items.length > 0 ? `<ol>${items.join('')}</ol>` : ''
 }
 
+/** The writer would be the check itself, which has only applied the user's files. */
+const withoutWriters = (blockers: readonly Blocker[]): Blocker[] =>
+  blockers.map(({ by: _, ...blocker }) => ({ ...blocker, blockers: withoutWriters(blocker.blockers) }))
+
 /** Shows what blocks the object or, if nothing does, the last changes that led to its state. */
 function whyLines(why: Explanation): string[] {
-  if (why.blockers?.length) return blockerLines(why).map(({ depth, text }) => `${'  '.repeat(depth)}${text}`)
+  const blockers = withoutWriters(why.blockers ?? [])
+  if (blockers.length > 0) return blockerLines({ ...why, blockers }).map(({ depth, text }) => `${'  '.repeat(depth)}${text}`)
   const changes = explanationLines(why).slice(-linesMax.chain)
   return changes.map(({ who, what }) => (who ? `${who} ${what}` : `(${what})`))
 }

@@ -126,7 +126,7 @@ export async function checkModel(definition: SystemDefinition, options: CheckOpt
     isCutShort = schedule !== seeds && options.isOutOfTime?.() === true
     if (isCutShort) break
   }
-  const sample = `${counted(runs, 'run')} with ${describeBudget(definition.faults)}${faultKinds.some((kind) => definition.faults?.[kind]) ? `; ${withFaults} had a fault` : ''}`
+  const sample = `${counted(runs, 'run')} with ${describeBudget(definition.faults)}${faultKinds.some((kind) => definition.faults?.[kind]) ? `; a fault was injected in ${withFaults} of them` : ''}`
   const obligations = [
     { measured: runs - inconclusive, needed: runs, met: sample, unmet: `In ${counted(inconclusive, 'run')}: ${reason}` },
     ...(isCutShort && runs < enough.runs ? [unmeasured(`A pass within a time budget needs ${enough.runs} runs`)] : []),
