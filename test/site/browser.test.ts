@@ -76,6 +76,14 @@ t.test('the site of the manual works in Chromium', { skip: withoutChromium }, as
   t.same(uses, ['Chaos testing', 'Studying concurrency', 'Embedding a cluster in tests'])
 
   await page.getByRole('button', { name: 'Search' }).click()
+  for (const [question, section] of [
+    ['how to use vitest', 'embed.html#vitest'],
+    ["kill the store's leader from a test", 'embed.html#inject-faults'],
+  ]) {
+    await page.getByRole('searchbox').fill(question)
+    const found = page.locator(`.VPLocalSearchBox li:nth-child(-n + 3) a.result[href$="${section}"]`)
+    await t.resolves(found.waitFor({ timeout: 30_000 }), `"${question}" finds its guide among the first three`)
+  }
   await page.getByRole('searchbox').fill('ClusterClock')
   await page.locator('.VPLocalSearchBox a.result[href$="#clusterclock"]').click()
   await heading(/^ClusterClock/)

@@ -107,7 +107,13 @@ export function configFor(base: string): UserConfig {
         provider: 'local',
         options: {
           detailedView: true,
-          miniSearch: { searchOptions: { combineWith: 'AND' } },
+          // VitePress sends these functions to the browser as text, so they can refer to nothing outside themselves.
+          miniSearch: {
+            options: {
+              processTerm: (term) => (/^(a|an|the|to|of|in|from|with|how|do|i|my|can|is|s|use)$/i.test(term) ? null : term.toLowerCase()),
+            },
+            searchOptions: { boostDocument: (id) => (id.includes('/guides/') ? 2 : 1) },
+          },
           _render: (source, env, md) => (isSearched(env.relativePath) ? md.render(source, env) : ''),
         },
       },
