@@ -41,7 +41,7 @@ export function textOf(report: Report, options: TextOptions = {}): string {
     ...inFull.flatMap((one) => [...problemLines(one, options), '']),
     ...folded(brief, notesMax, 0).flatMap((line) => wrapped('', line, options.width, 2)),
     ...blockLines(scope, '', options),
-    ...wrapped('', `Outcome: ${outcome} (${summary})${hint && !verbose ? `. ${hint}` : ''}`, options.width, 2),
+    ...wrapped('', `Outcome: ${outcome} (${summary.replace(/\.$/, '')})${hint && !verbose ? `. ${hint}` : ''}`, options.width, 2),
   ].join('\n')
 }
 

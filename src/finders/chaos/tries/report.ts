@@ -25,7 +25,9 @@ export function searchReport(run: ChaosResult, search: SearchSummary, context: F
   const tryOfRun = run.verdict.outcome === 'failed' && run.stage !== 'sim' ? failed.find((one) => isTryOf(run, one)) : undefined
   const isShownAsProblem = (line: string): boolean => failed.some((one) => line.endsWith(describeFailure(one)))
   const figures =
-    shown !== undefined && simulated.length === 0 ? [{ title: 'One try', lines: [shown] }, ...(runReport(run).sections ?? [])] : []
+    shown !== undefined && simulated.length === 0
+      ? [{ title: 'Figures', lines: [`The figures below are of one try. ${shown}`] }, ...(runReport(run).sections ?? [])]
+      : []
   return {
     title: `Search of ${run.plan.name}`,
     outcome,
