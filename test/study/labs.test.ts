@@ -95,5 +95,5 @@ t.test('a student copies, edits and grades', { timeout }, async (t) => {
   const lesson = join(cwd, 'dual-reconcile.mjs')
   const fixed = readFileSync(lesson, 'utf8').replace("generateName: 'parent-child-'", "name: 'only'")
   writeFileSync(lesson, fixed.replace(/throw new Error.*/, 'done = true'))
-  t.match(study('check', 'dual-reconcile.mjs'), { status: 0, stdout: /^passed/ })
+  t.match(study('check', 'dual-reconcile.mjs'), { status: 0, stdout: /^Outcome: passed/m })
 })

@@ -138,7 +138,7 @@ t.test('a search passes only on conclusive runs', { timeout }, async (t) => {
   })
   t.match(await directed('race', { points: 1 }), {
     outcome: 'inconclusive',
-    checked: [/1 of 1 crash-after/],
+    checked: [/ends like the run without/, /1 of 1 crash-after/],
     notChecked: [/points did not run. Run all with --points \d+/],
   })
   const tally = new Tally()

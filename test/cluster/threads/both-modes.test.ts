@@ -131,7 +131,7 @@ test('a ServiceAccount is spelled as for kubeconfigFor()', async (t) => {
 test('a report names the active faults, and a custom resource that nobody watches', async (t) => {
   await cluster.apply([widgetCrd(), widget('w')])
   const { id } = await cluster.chaos.inject({ type: 'api-error', code: 500, requests: { verb: 'create', resource: 'configmaps' } })
-  const line = (ending) => new RegExp(`Active faults:\n  ${id}: api-error .*configmaps.*500.*, which ${ending}`)
+  const line = (ending) => new RegExp(`Active faults:\n  ${id}: reject the requests of .*500.*configmaps.*, which ${ending}`)
   t.match(await cluster.diagnostics(), line('has not taken effect'))
   await t.rejects(client.create(configMap('wanted')))
   t.match(await cluster.diagnostics(), line('has taken effect'))
