@@ -62,7 +62,7 @@ test('a crash and its outage come first in the reports', async (t) => {
 
 test('a database that loses its table fails', async (t) => {
   const text = await run({ settle: '20s', steps: [{ at: '1s', fault: { type: 'pod-kill', selector } }] }, 6)
-  t.match(text, /client "rows": did not recover.*longest outage, not over.*pods replaced: 1.*relation "rows" does not exist/s)
+  t.match(text, /client "rows": did not recover.*relation "rows" does not exist.*longest outage, not over.*pods replaced: 1/s)
 })
 
 test("a kill of the client's own pod is named", async (t) => {
