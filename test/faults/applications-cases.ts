@@ -23,13 +23,13 @@ const unlessStalled = (work) =>
 
 test('etcd passes', async (t) => {
   const { stdout } = await unlessStalled(() => sh(block('etcd survives a partition', 'sh')))
-  t.match(stdout, /^Application: [\s\S]*^Checked: +client "registers": linearizability of \d\d+ successful[\s\S]*^Outcome: passed \(plan/m)
+  t.match(stdout, /^Application: [\s\S]*^Checked: .*client "registers": linearizability of \d\d+ successful[\s\S]*^Outcome: passed \(plan/m)
   t.match(stdout, /^Outcome: passed \(histories\/registers.jsonl: /m)
 })
 
 test('Redis loses acknowledged writes', async (t) => {
   const { stdout } = await sh(block('Redis loses writes in a failover', 'sh'), 6)
-  t.match(stdout, /client "numbers": not linearizable: the read in line \d+ lacks \d+ of \d+ acknowledged adds/)
+  t.match(stdout, /^\d+ of \d+ acknowledged writes were lost \(client "numbers"\)$.*the read in line \d+ lacks/ms)
   t.match(readFileSync(join(dir, 'redis.html'), 'utf8'), /<svg[^>]*Operations that cannot be ordered.*acknowledged, but missing/s)
 })
 
