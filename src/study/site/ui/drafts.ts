@@ -1,5 +1,5 @@
 /** The student's edits. One that cannot be saved stays in memory, and the browser asks before it leaves the page. */
-import { askBeforeLeaving } from './leaving.js'
+import { askBeforeLeaving } from '../../dashboard/ui/lib/unsaved.js'
 import { readItem, writeItem } from './storage.js'
 
 interface Unsaved {

@@ -3,8 +3,8 @@
  * can hold Secrets, so they are never stored. They outlive their page, and the browser asks before it leaves the site.
  */
 import { Store } from '../../dashboard/ui/lib/store.js'
+import { askBeforeLeaving } from '../../dashboard/ui/lib/unsaved.js'
 import type { Example } from '../../playground/examples.js'
-import { askBeforeLeaving } from './leaving.js'
 
 interface State {
   readonly own: readonly Example[]
