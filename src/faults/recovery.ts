@@ -49,7 +49,7 @@ const killReportMs = 2_000
 export function problemOf(kind: 'invariant' | 'convergence', violation: Violation): Problem {
   const label = kind === 'invariant' ? 'invariant violated' : 'not converged'
   const subject = violation.invariant
-  const unrecovered = `${violation.objects.join(', ')} did not recover: ${violation.message}`
+  const unrecovered = `${violation.objects.join(', ')} did not recover: ${violation.message} (${subject})`
   const message = kind === 'invariant' ? `${label}: ${describeViolation(violation)}` : unrecovered
   return { kind, subject, symptom: `${label}: ${subject}`, message }
 }

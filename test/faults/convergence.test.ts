@@ -83,7 +83,10 @@ t.test('a container has to outlive its earlier runs', async (t) => {
     [pod('a')],
     repeating(40_000, (n) => pod('a', { restarts: n })),
   )
-  t.match((await script.run({ duration: '45s' })).verdict, { outcome: 'failed', reasons: [/StaysReady.*restarted a container after 40 s/] })
+  t.match((await script.run({ duration: '45s' })).verdict, {
+    outcome: 'failed',
+    reasons: [/restarted a container after 40 s \(StaysReady\)/],
+  })
 })
 
 t.test('a container that crashes twice and then runs passes', async (t) => {

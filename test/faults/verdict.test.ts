@@ -70,7 +70,7 @@ test('a probe aborts the plan when its tolerance is used up', async (t) => {
 
 test('a node that is not Ready fails the run, unless it was so before', async (t) => {
   const { verdict } = await runAround(cluster, () => client.create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'dead' } }))
-  t.same(verdict.reasons, ['Node dead did not recover: is not Ready'])
+  t.same(verdict.reasons, ['Node dead did not recover: is not Ready (NodesReady)'])
   t.match(await run(plan(harmless, { duration: '100ms' })), { verdict: { outcome: 'passed' }, preexisting: [/Node dead/] })
   await client.delete('node/dead')
 })

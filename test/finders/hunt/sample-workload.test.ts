@@ -29,7 +29,10 @@ async function sampleOf(kind, schema, spec, subresources = {}) {
 const changes = async (sample, ...rest) =>
   (await sampleWorkload(sample, cluster, ...rest)).steps.slice(1, -2).map(({ description }) => description.replace(/^.*?: /, ''))
 const resultOf = (workload, plans) =>
-  withSampleChanges({ workload, observer: { secrets: { mask: String } } }, { notes: [], findings: plans.map((plan) => ({ plan })) })
+  withSampleChanges(
+    { workload, observer: { secrets: { mask: String } } },
+    { notes: [], points: [], findings: plans.map((plan) => ({ plan })) },
+  )
 
 const properties = { replicas: integer, image: string, debug: boolean, audit: boolean, metrics: object({ enabled: boolean }) }
 const app = await sampleOf('App', object(properties), { replicas: 1, image: 'app:1', debug: true })
