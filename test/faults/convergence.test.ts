@@ -96,7 +96,10 @@ t.test('a container that crashes twice and then runs passes', async (t) => {
 
 t.test('a kill that the status does not show yet is not a recovery', async (t) => {
   const script = stageWith([pod('a')], { 4000: pod('a', { ready: false, restarts: 1 }) })
-  t.match((await script.run({ ...kill, duration: 1 })).verdict, { outcome: 'failed', reasons: [/PodsReady: Pod default\/a/] })
+  t.match((await script.run({ ...kill, duration: 1 })).verdict, {
+    outcome: 'failed',
+    reasons: [/^Pod default\/a did not recover.*PodsReady/],
+  })
 })
 
 t.test("an operator's pod must be replaced, and must then last", async (t) => {
