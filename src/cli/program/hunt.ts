@@ -65,7 +65,7 @@ export function addHunt(program: Command, run: Run): void {
     .option('--recovery <duration>', 'Idle time allowed for repairing a wrong state (default: 5s)', duration)
     .option(
       '--repair-timeout <duration>',
-      'Further time for a repair on a timer (default: 75s, within 2 to 30 times --recovery; up to 330s if its metrics show a timer)',
+      'Further time for a repair on a timer (default: 75s, within 2 to 30 times --recovery; up to 330s if a restart repairs the state)',
       duration,
     )
     .option('--timeout <duration>', 'Limit for starting, for one step and for settling (default: 60s)', duration)

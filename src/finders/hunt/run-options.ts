@@ -13,14 +13,6 @@ export interface Moment {
   readonly afterMs: number
 }
 
-/** What the operator has shown by the end of a run with a wrong state. */
-export interface Unrepaired {
-  /** It has not repeated a request that the fault made fail. */
-  readonly isUnretried: boolean
-  /** Its metrics show that it has scheduled a later reconcile. */
-  readonly hasTimer: boolean
-}
-
 export interface RunOptions {
   /** The state of this stage is not taken earlier. */
   readonly lingerUntil?: Moment | undefined
@@ -56,8 +48,11 @@ export interface RunOptions {
     repairMs(symptoms: readonly Symptom[]): number
     /** Called again and again while the run waits for a repair. */
     onUnrepaired(symptoms: readonly Symptom[], waitedMs: number): void
-    /** Asked at the end of the run: whether to find out if a restart of the operator repairs a wrong state. */
-    triesRestart(unrepaired: Unrepaired): boolean
+    /**
+     * Asked at the end of the run: whether to find out if a restart of the operator repairs a wrong state. `isUnretried` says that the
+     * operator has not repeated a request that the fault made fail.
+     */
+    triesRestart(isUnretried: boolean): boolean
   }
 }
 

@@ -105,7 +105,8 @@ export class Run extends RunLog implements RunControl, OperatorListener {
         .catch((error: unknown) => throwWithDiagnostics(this.testbed, error))
       if (this.checker.isWrong) this.diagnostics = await observer.recorder.collect()
       this.unretried = this.#findUnretried()
-      if (this.checker.isWrong && (await this.#shouldTryRestart())) await this.#tryRestart()
+      if (this.checker.isWrong && !this.signal.aborted && this.#options.test?.triesRestart(this.unretried !== undefined))
+        await this.#tryRestart()
     } finally {
       this.#ended.abort()
       this.workload.hurry.end()
@@ -201,13 +202,6 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     // A later attempt may be missing from a recording that is full.
     if (this.requests.length >= requestsMax || this.calls.length >= repeatsMax) return undefined
     return failed && all.findLast(({ label }) => label === failed.label) === failed ? failed.label : undefined
-  }
-
-  async #shouldTryRestart(): Promise<boolean> {
-    const { test } = this.#options
-    if (!test || this.signal.aborted) return false
-    const hasTimer = (await this.testbed.queues?.hasTimer()) === true
-    return !this.signal.aborted && test.triesRestart({ isUnretried: this.unretried !== undefined, hasTimer })
   }
 
   /** What the new process does is no part of the recording, and its failure is no symptom. */

@@ -160,7 +160,7 @@ export interface HuntOptions {
   readonly recoveryMs?: number
   /**
    * Further time in which a timer of the operator may repair a wrong state. Default 75,000, within 2 to 30 times `recoveryMs`.
-   * Unless this is set or `recoveryMs` is lowered, a state that a restart repairs gets 330,000 if the operator's metrics show a timer.
+   * Unless this is set or `recoveryMs` is lowered, a state that a restart repairs gets 330,000.
    */
   readonly repairTimeoutMs?: number
   /** Runs the whole workload for every point, instead of only the faulted change. */

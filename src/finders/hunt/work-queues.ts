@@ -1,4 +1,4 @@
-/** Learns from client-go's work queue metrics whether a pass is running or scheduled. An operator need not serve them. */
+/** Learns from client-go's work queue metrics whether a pass is still running. An operator need not serve them. */
 
 /** By process and queue. */
 type Counts = Map<string, { begun: number; ended: number }>
@@ -7,8 +7,6 @@ type Counts = Map<string, { begun: number; ended: number }>
 type Scrape = () => Promise<ReadonlyMap<number, string>>
 
 const sample = /^workqueue_(depth|queue_duration_seconds_count|work_duration_seconds_count)\{(?:.*,)?name="([^"]*)".*\} (\S+)/gm
-/** controller-runtime counts the passes that returned RequeueAfter. */
-const requeues = /^controller_runtime_reconcile_total\{.*result="requeue_after".*\} (\S+)/gm
 
 export class WorkQueues {
   readonly #scrape: Scrape
@@ -28,12 +26,6 @@ export class WorkQueues {
       const now = await this.#read()
       return open.some(([queue, { begun }]) => (now.get(queue)?.ended ?? begun) < begun)
     }
-  }
-
-  /** Whether a pass of the current process has asked to be repeated after a delay. */
-  async hasTimer(): Promise<boolean> {
-    const metrics = [...(await this.#scrape()).values()].join('\n')
-    return [...metrics.matchAll(requeues)].some(([, count]) => Number(count) > 0)
   }
 
   async #read(): Promise<Counts> {

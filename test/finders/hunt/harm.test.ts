@@ -184,12 +184,6 @@ t.test('only the passes that were queued or running are awaited', async (t) => {
   t.equal(await isPending(), false)
 })
 
-t.test('only a reconcile that asked for a delay shows a timer', async (t) => {
-  const hasTimer = (result, count) =>
-    new WorkQueues(async () => new Map([[1, `controller_runtime_reconcile_total{controller="a",result="${result}"} ${count}`]])).hasTimer()
-  t.same(await Promise.all([hasTimer('requeue_after', 2), hasTimer('requeue_after', 0), hasTimer('error', 2)]), [true, false, false])
-})
-
 t.test('idle cores make room for one more run at a time', async (t) => {
   let [now, idle] = [0, 0]
   const load = new Load({ idleShare: () => idle }, { monotonic: () => now })

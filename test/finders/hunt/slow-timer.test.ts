@@ -1,5 +1,5 @@
 /**
- * A wrong state that a restart repairs gets a longer wait if the operator has a timer, unless it follows an error that was never retried. The
+ * A wrong state that a restart repairs gets a longer wait for a timer, unless it follows an error that was never retried. The
  * times are scaled down.
  */
 import { join } from 'node:path'
@@ -16,8 +16,6 @@ import { interpreter, needsPython, operators } from './fixtures.js'
 t.setTimeout(600_000)
 const create = { apply: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'source' }, data: { value: 'a' } } }
 const wait = { wait: 'configmap/copy', for: 'exists' }
-const requeues = (count) => `controller_runtime_reconcile_total{controller="a",result="requeue_after"} ${count}`
-const needs = { ...needsPython, skip: needsPython.skip || (process.platform !== 'linux' && 'It needs Linux') }
 const plan = { kind: 'HuntPlan', point: { fault: 'lost-response', change: 1, request: 'patch configmaps', occurrence: 1 } }
 
 t.test('only the default times allow the longer wait', async (t) => {
@@ -25,20 +23,19 @@ t.test('only the default times allow the longer wait', async (t) => {
   t.same([{}, { recoveryMs: 9_000 }, { recoveryMs: 1_000 }, { repairTimeoutMs: 75_000 }].map(slowMs), [330_000, 330_000, 0, 0])
 })
 
-for (const [title, behaviour, steps, slowTimeoutMs, budgetMs, outcome, note, timers = 1] of [
+for (const [title, behaviour, steps, slowTimeoutMs, budgetMs, outcome, note] of [
   ['a slow timer passes', 'finishes-slowly', [create], 30_000, Infinity, 'passed', /repairs some faults on a timer/],
   ['also during a wait step', 'finishes-slowly', [create, wait], 30_000, Infinity, 'passed', /repairs some faults on a timer/],
-  ['a timer that repairs nothing is a finding', 'half-retries', [create], 2_000, Infinity, 'failed', /^$/],
+  ['no timer is a finding', 'half-retries', [create], 2_000, Infinity, 'failed', /^$/],
   ['a budget that allows no further wait makes no finding', 'finishes-slowly', [create], 30_000, 100, 'unconfirmed', /^slow-timer$/],
   ['nor does one that allows a part of it', 'half-retries', [create], 30_000, 1_500, 'unconfirmed', /^slow-timer$/],
   ['a timer within that part passes', 'finishes-slowly', [create], 300_000, 30_000, 'passed', /repairs some faults on a timer/],
   ['no new attempt is a finding within any budget', 'gives-up', [create], 3_600_000, 100, 'failed', /no new attempt within 400 ms/],
   ['also if a step waits for it', 'gives-up', [create, wait], 3_600_000, 3_000_000, 'failed', /no new attempt within 400 ms/],
-  ['an operator without a timer gets no such wait', 'half-retries', [create], 3_600_000, 100, 'failed', /^$/, 0],
   ['what a restart does not repair gets no such wait', 'trusts-draft', [create], 3_600_000, 3_000_000, 'failed', /^$/],
 ])
-  t.test(title, { ...needs }, async (t) => {
-    const command = [interpreter, '-S', join(operators, 'follower.py'), behaviour, join(t.testdir(), 'log'), requeues(timers)]
+  t.test(title, { ...needsPython }, async (t) => {
+    const command = [interpreter, '-S', join(operators, 'follower.py'), behaviour, join(t.testdir(), 'log')]
     const settings = resolveSettings({ command, workload: steps, settleMs: 100, recoveryMs: 200, repairTimeoutMs: 400 })
     const testbed = await openTestbed(settings, createSystemClock())
     t.teardown(() => testbed.cluster.stop().finally(() => testbed.operator.stop()))

@@ -9,7 +9,7 @@ const fetchScript = `process.on('message', ({ port, timeoutMs }) => {
     http.get({ host: '127.0.0.1', port, path: '/metrics', agent: false, signal: AbortSignal.timeout(timeoutMs) }, resolve).on('error', reject))
   fetched.then(async (response) => {
     const text = (await response.setEncoding('utf8').toArray()).join('')
-    return response.statusCode === 200 ? (text.match(/^(workqueue_\\w*(depth|count)|controller_runtime_reconcile_total){.*/gm) ?? []).join('\\n') : null
+    return response.statusCode === 200 ? (text.match(/^workqueue_\\w*(depth|count){.*/gm) ?? []).join('\\n') : null
   }).catch(() => null).then((text) => process.send({ text }))
 })`
 const timeoutsMs = { unknown: 2_000, serving: 10_000 }
@@ -41,7 +41,7 @@ export class MetricsReader {
     this.#signal = signal
   }
 
-  /** The samples about work queues and reconciles, or ''. `prefix` starts a command in the process's network. */
+  /** The work queue samples, or ''. `prefix` starts a command in the process's network. */
   read(pid: number, prefix: readonly string[]): Promise<string> {
     const text = this.#turn.then(() => this.#read(pid, prefix))
     this.#turn = text

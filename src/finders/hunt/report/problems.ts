@@ -23,7 +23,7 @@ export interface ProblemContext {
 const confirmations: Readonly<Record<NonNullable<PointResult['doubt']>, string>> = {
   'cut-short': 'The hunt ended before it could repeat this failure. Replay it, or continue with --resume, which tests it first.',
   'slow-timer':
-    "A restart repairs this, and the budget ended the wait for the operator's timer. Replay it, or set --repair-timeout to its longest timer.",
+    'A restart repairs this, and the budget ended the wait for a timer that the operator may have. Replay it, or set --repair-timeout to its longest timer.',
   'not-repeated':
     'A second run did not fail in the same way, so it may need a race. Replay it several times: two equal failures confirm it.',
   overloaded: 'The machine was overloaded, so a time limit may be the cause. Replay it on a quieter machine, or with a longer --timeout.',

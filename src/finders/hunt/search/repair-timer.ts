@@ -8,7 +8,7 @@ import type { Failure } from '../types.js'
 
 /** Covers the usual periods of 30 and 60 seconds, with jitter. */
 const defaultTimeoutMs = 75_000
-/** Covers a period of five minutes. Only an operator that is known to have set a timer justifies so long a wait. */
+/** Covers a period of five minutes. An operator's timers cannot be seen before they fire, so none can be ruled out sooner. */
 const slowTimeoutMs = 330_000
 const recoveryFactorMax = 30
 const margin = 1.25
@@ -28,7 +28,7 @@ export function noRetryFailure(request: string, settings: Settings): Failure {
 }
 
 export class RepairTimer {
-  /** Replaces the repair timeout if the operator has a timer, and a restart repairs the state. 0 if the user has chosen the wait. */
+  /** Replaces the repair timeout for a wrong state that a restart repairs. 0 if the user has chosen how long to wait. */
   readonly slowTimeoutMs: number
   readonly #settings: Settings
   /** Of the repairs within the repair timeout. */

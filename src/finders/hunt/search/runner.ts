@@ -6,7 +6,7 @@ import { Hidden } from '../../../faults/verdicts/hidden.js'
 import { RunCheckpoints } from '../checkpoints.js'
 import { Run } from '../run.js'
 import { operatorError, symptomCodes } from '../run-errors.js'
-import type { Moment, RunOptions, Unrepaired } from '../run-options.js'
+import type { Moment, RunOptions } from '../run-options.js'
 import { isAmong, matter, rootsOf, type Symptom, symptomsOf } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import { type Step, stepsThrough } from '../workload.js'
@@ -31,7 +31,7 @@ export interface AttemptOptions {
   /** Replaces that of the settings. */
   readonly repairTimeoutMs?: number
   /** See RunOptions. */
-  triesRestart?(unrepaired: Unrepaired): boolean
+  triesRestart?(isUnretried: boolean): boolean
   /** Called when a wrong state has outlasted the operator's known period, and the wait for a repair goes on. */
   onOverdue?(symptoms: readonly Symptom[], run: Run): void
 }

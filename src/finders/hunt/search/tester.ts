@@ -22,7 +22,6 @@ import { effectName } from '../faults/catalog.js'
 import { orderKey } from '../fields.js'
 import { kindOf } from '../harm.js'
 import type { Run } from '../run.js'
-import type { Unrepaired } from '../run-options.js'
 import { isAmong, keyOf, rootsOf, type Symptom } from '../symptoms.js'
 import { type FaultPlan, titleOf } from './plans.js'
 import { noRetryFailure, repairTimeoutOf } from './repair-timer.js'
@@ -139,8 +138,8 @@ export class Tester {
       this.#hasAwaitedRepair = !mayBeHarmless && !this.#context.isKnown(symptoms) && this.#context.claim(symptoms)
       return this.#hasAwaitedRepair
     }
-    const triesRestart = ({ isUnretried, hasTimer }: Unrepaired): boolean =>
-      this.#hasAwaitedRepair && (isUnretried || (hasTimer && this.#runner.baseline.timer.slowTimeoutMs > 0))
+    const triesRestart = (isUnretried: boolean): boolean =>
+      this.#hasAwaitedRepair && (isUnretried || this.#runner.baseline.timer.slowTimeoutMs > 0)
     this.#hasAwaitedRepair = false
     return this.#runner.attempt(this.#plan, {
       mayBeShort: this.#runner.baseline.isLong ? round < attemptsMax - 1 : round === 0 && watchMs === 0,

@@ -1,13 +1,10 @@
-"""Copies the value of the ConfigMap "source" into "copy". Arguments: a behaviour, a file that gets a line for each process, and
-optionally a line to serve as its metrics."""
+"""Copies the value of the ConfigMap "source" into "copy". Arguments: a behaviour, and a file that gets a line for each process."""
 import base64
 import http.client
 import json
 import os
-import socket
 import ssl
 import sys
-import threading
 import time
 
 BEHAVIOUR, LOG = sys.argv[1:3]
@@ -42,15 +39,6 @@ def reconcile(value):
     apply("copy", seen if BEHAVIOUR == "remembers" else value)
 
 
-def serve_metrics(listener):
-    while True:
-        with listener.accept()[0] as connection:
-            connection.recv(4096)
-            connection.sendall(f"HTTP/1.0 200 OK\r\n\r\n{sys.argv[3]}\n".encode())
-
-
-if len(sys.argv) > 3:
-    threading.Thread(target=serve_metrics, args=[socket.create_server(("127.0.0.1", 0))], daemon=True).start()
 log("\n")
 seen = ""
 for line in send("GET", "?watch=1&fieldSelector=metadata.name%3Dsource"):
