@@ -197,3 +197,14 @@ t.test('what the check does not model makes the application inconclusive, and is
   }
   for (const [said, change] of Object.entries(changes)) t.match(await checkChange(t, base, change), { outcome: 'inconclusive', said }, said)
 })
+
+t.test('a chart may write a key twice with one value', options, async (t) => {
+  const chart = (value) => ({
+    'web/Chart.yaml': 'apiVersion: v2\nname: web\nversion: 1.0.0\n',
+    'web/templates/web.yaml': JSON.stringify(web()),
+    'web/templates/a.yaml': `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  a: one\n  a: ${value}\n`,
+  })
+  const before = { ...declared(), ...chart('one'), 'web/templates/a.yaml': '' }
+  t.match(await checkChange(t, before, chart('one')), { outcome: 'passed' })
+  t.match(await checkChange(t, before, chart('other')), { outcome: 'failed', found: [/^duplicate-key/] })
+})

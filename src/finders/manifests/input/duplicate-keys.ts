@@ -14,16 +14,16 @@ const keysPerObjectMax = 5
 const isKind = ({ path }: DuplicateKey): boolean => formatPath(path) === 'kind'
 const losesValue = ({ earlier, later }: DuplicateKey): boolean => !semanticallyEqual(earlier, later)
 
-/** `isGitOps` is set for an application of Flux or Argo CD. */
-export const findDuplicateKeys = (entries: readonly Entry[], isGitOps: boolean): InputProblem[] =>
-  entries.filter(({ manifest }) => !existsAlready(manifest)).flatMap((entry) => problemsOf(entry, isGitOps))
+/** `isFlux` is set for an application of Flux. */
+export const findDuplicateKeys = (entries: readonly Entry[], isFlux: boolean): InputProblem[] =>
+  entries.filter(({ manifest }) => !existsAlready(manifest)).flatMap((entry) => problemsOf(entry, isFlux))
 
-function problemsOf(entry: Entry, isGitOps: boolean): InputProblem[] {
+function problemsOf(entry: Entry, isFlux: boolean): InputProblem[] {
   const { duplicateKeys = [], helm } = entry.manifest
   if (duplicateKeys.length === 0) return []
   const object = withOwnScope(entry)
   // Many charts write a label twice, and Helm installs them. Flux passes every chart through kustomize, which refuses that.
-  const allowsEqualValues = helm === 'output' && !isGitOps
+  const allowsEqualValues = helm === 'output' && !isFlux
   const problemOf = (key: DuplicateKey): InputProblem => ({
     rule: 'duplicate-key',
     object,

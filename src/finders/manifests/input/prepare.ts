@@ -101,7 +101,7 @@ export async function prepare(input: CheckInput, options: ManifestCheckOptions):
     apis,
     nodes,
     links: await findBrokenLinks({ before, after, nodes }),
-    duplicateKeys: findDuplicateKeys([...after, ...nodeEntries], deployers === 'resolved'),
+    duplicateKeys: findDuplicateKeys([...after, ...nodeEntries], deployers === 'resolved' && !(input.upgradeSync ?? input.sync)?.isArgo),
     hasOwnNodes: own.length > 0,
     ...releases,
     liveReplicas: objectsOf(exported)
