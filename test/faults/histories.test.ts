@@ -109,15 +109,15 @@ t.test('the limits of a saved history are checked without parsing it, and marks 
 })
 
 t.test("the reports show the operations, and a client's text stays text", async (t) => {
-  const more = { process: '<b>\u001b[2J', key: '<i>' }
+  const more = { process: '<u>\u001b[2J', key: '<i>' }
   const result = await check('register', [...op('write', '<script>', 'ok', more), ...op('read', 'old', 'ok', more)])
   t.same(anomalyLines(result.anomaly), [
-    '  lines 1-2  process <b> [2J: write "<script>"',
-    '✗ lines 3-4  process <b> [2J: read → "old" (expected "<script>")',
+    '  lines 1-2  process <u> [2J: write "<script>"',
+    '✗ lines 3-4  process <u> [2J: read → "old" (expected "<script>")',
   ])
   const stale = await check('register', [...[1, 2, 3, 4, 5, 6, 7, 8].flatMap((value) => op('write', value)), ...op('read', 1)])
   t.match(anomalyLines(stale.anomaly)[0], /lines 1-2 .*write 1/)
   const html = htmlOf(historyReport('h', result))
   t.match(html, /<rect class="acknowledged".*<rect class="down"/s)
-  t.notMatch(html, /<script>|process <b>|<td><b>|<i>/)
+  t.notMatch(html, /<script>|<u>|<i>/)
 })

@@ -75,7 +75,7 @@ t.test('study check prints a command that replays its failure, and keeps to a bu
   t.match(await check('--budget', '1ms'), {
     code: 7,
     stdout: /^Outcome: inconclusive \(The time budget/m,
-    stderr: /^(\d s: checking run 1|The code has been blocked)/,
+    stderr: /^The code has been blocked for \d+ s/,
   })
 })
 

@@ -31,7 +31,8 @@ t.test('a simulated failure fails the command, its reports and a merge, and its 
   t.equal(shrunk.runs, 3)
 
   const replay = (command, ...more) => troupe([...command.replaceAll(/['"]/g, '').split(' ').slice(1), ...more], {})
-  t.match(await replay(failure.replay, '--mutant', mutant), { code: 6, stdout: failure.message.split('\n')[0] })
+  const replayed = await replay(failure.replay, '--mutant', mutant)
+  for (const line of failure.message.split('\n')) t.match(replayed, { code: 6, stdout: line })
   t.match(await replay(shrunk.replay, '--mutant', mutant), { code: 6, stdout: shrunk.symptom })
   t.match(await replay(failure.replay), { code: 0 }, 'the run passes without the bug')
 

@@ -82,7 +82,7 @@ t.test('a long finding fits a screen', async (t) => {
   const textWith = (fields) =>
     manifestReportText({ ...passed, outcome: 'failed', findings: [{ ...finding, ...fields }] }, { replayHint: 'pipe' })
   const text = textWith({ story, why: { ...finding.why, blockers: story.map(() => blocker) } })
-  t.ok(text.split('\n').length <= 28)
+  t.ok(text.split('\n\n')[0].split('\n').length <= 25)
   t.match(text, /line 0\n.*\(90 more lines\).*line 98\n/s)
   const steps = story.map((_, i) => ({ actor: `actor${i}`, verb: 'created', object, changes: [] }))
   t.match(textWith({ why: { object, steps } }), /Why: +actor95 .*actor98 created/s)
