@@ -8,6 +8,7 @@ import { huntReport, plansOf } from '../finders/hunt/report/report.js'
 import type { HuntResult } from '../finders/hunt/types.js'
 import { writeText } from '../kernel/trace/drivers/save.js'
 import { toYaml } from '../kubernetes/api/codec/yaml-text.js'
+import { printJson } from './output.js'
 import { note, printReport } from './report-output.js'
 
 interface HuntOutputOptions {
@@ -46,7 +47,7 @@ export class HuntOutput {
 
   print(result: HuntResult, flags: PrintFlags, htmlFile: string | undefined): void {
     if (flags.json) {
-      process.stdout.write(`${JSON.stringify(result)}\n`)
+      printJson(result)
       if (htmlFile && !flags.quiet) note(`Report: ${htmlFile}`)
     } else printReport(this.#reportOf(result, false), flags, htmlFile ? [{ title: 'Report', lines: [htmlFile], form: 'verbatim' }] : [])
   }

@@ -1,5 +1,4 @@
 /** Loads a student's code and checks it. This runs inside the thread or process that was started for the job. */
-
 import { CodedError } from '../../base/errors.js'
 import { nextTurn } from '../../base/platform/event-loop.js'
 import { importUserModule } from '../../base/platform/user-module.js'

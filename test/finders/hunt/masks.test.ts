@@ -274,7 +274,7 @@ t.test('the report shows a stale setting at the end of a long file', async (t) =
 
 t.test('the report names the wrong fields that it has no room for', async (t) => {
   const [a, b] = [1, 2].map((n) => stateOf({ a: n, b: n, c: n }))
-  t.match(firstDiffLines(compare(() => [a], b)[0]).join('\n'), /- data.b: 1\s+\(3 more\) Also wrong: data.c$/m)
+  t.match(firstDiffLines(compare(() => [a], b)[0]).join('\n'), /- data.b: 1\s+\(3 more lines\) Also wrong: data.c$/m)
 })
 
 t.test('each mask is counted, and a compared value is not [filter: condition-text]', async (t) => {

@@ -61,7 +61,3 @@ export function formatSections(sections: Readonly<Record<string, readonly string
     .flatMap(([title, lines = []]) => lines.map((line, i) => (i === 0 ? title : '').padEnd(12) + line))
     .join('\n')
 }
-
-/** At most `max` lines, of which the last counts those that were left out. */
-export const limited = (lines: readonly string[], max = 8): string[] =>
-  lines.length > max ? [...lines.slice(0, max - 1), `(${lines.length - max + 1} more)`] : [...lines]

@@ -1,7 +1,7 @@
 /** Describes how an object differs from the runs without faults. */
 
 import { bisect } from '../../../base/lists.js'
-import { limited } from '../../../faults/verdicts/report/parts.js'
+import { folded } from '../../../faults/verdicts/report/text.js'
 import { isLabel, isOfResource, labelPaths } from '../check-output.js'
 import { varyingMark } from '../masks/template.js'
 import { actionPaths } from '../skipped-actions.js'
@@ -83,7 +83,7 @@ export function diffLines({ fields }: Difference): string[] {
 
 /** If they do not all fit, the last line names the other fields that differ. */
 export function firstDiffLines(difference: Difference): string[] {
-  const lines = limited(diffLines(difference), diffLinesMax)
+  const lines = folded(diffLines(difference), diffLinesMax, 0)
   const isShown = (path: string): boolean => lines.some((line) => line.startsWith(`${path}: `, 2))
   const others = difference.fields.filter((field) => difference.type === 'changed' && !isLabel(field) && !isShown(field.path))
   return others.length > 0 ? lines.with(-1, `${lines.at(-1)} Also wrong: ${shortened(others.map(({ path }) => path).join(', '))}`) : lines

@@ -4,7 +4,8 @@ import { causeLines } from '../../../faults/causes.js'
 import { diagnosticsHtml } from '../../../faults/verdicts/report/diagnostics.js'
 import { linesHtml } from '../../../faults/verdicts/report/html.js'
 import type { Block } from '../../../faults/verdicts/report/model.js'
-import { limited, text } from '../../../faults/verdicts/report/parts.js'
+import { text } from '../../../faults/verdicts/report/parts.js'
+import { folded } from '../../../faults/verdicts/report/text.js'
 import type { Evidence, Failure, HuntPlan, PointKind, TimelineEntry } from '../types.js'
 import { diffLines, firstDiffLines, headline } from './differences.js'
 
@@ -95,5 +96,5 @@ function nearFault(timeline: readonly TimelineEntry[]): string[] {
   const faultIndex = timeline.findIndex(({ source }) => source === 'fault')
   const usualStart = faultIndex < 0 ? timeline.length : faultIndex - entriesBeforeFault
   const start = Math.max(0, Math.min(usualStart, timeline.length - entriesShown))
-  return limited(timeline.slice(start).map(timelineLine), entriesShown)
+  return folded(timeline.slice(start).map(timelineLine), entriesShown, 0)
 }

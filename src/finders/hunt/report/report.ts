@@ -1,9 +1,9 @@
 /** Turns a hunt's result into the report that all bug finders share. */
 
-import { entryLine, unusedEntries } from '../../../base/accepted.js'
 import { grouped } from '../../../base/lists.js'
 import { producerOf } from '../../../base/version.js'
 import { formatDuration } from '../../../faults/verdicts/duration.js'
+import { entriesBlock, entryCases } from '../../../faults/verdicts/report/accepted.js'
 import type { TestCase } from '../../../faults/verdicts/report/junit-suite.js'
 import type { Block, Report, ReportProblem } from '../../../faults/verdicts/report/model.js'
 import { alignedLines, count, some, table, without } from '../../../faults/verdicts/report/parts.js'
@@ -126,7 +126,7 @@ function sectionsOf(result: HuntResult, notes: readonly string[]): Block[] {
     // Several findings do not fit on a screen, so the text ends with a list of them.
     { title: 'Findings', lines: failing.length > 1 ? failing.map(findingTitle) : [], linesMax: 20 },
     { title: 'Not reached', lines: notReached.map(pointLine), linesMax: outcome === 'inconclusive' ? 5 : 0 },
-    { title: 'Entries', lines: unusedEntries(result).map(entryLine) },
+    entriesBlock(result),
     { title: 'Notes', lines: notes, linesMax: outcome === 'passed' ? 3 : 5 },
     { title: 'Operator', lines: [deployed ?? command.join(' ')], linesMax: 0 },
     coverageOf(points),
@@ -156,6 +156,3 @@ function caseOf(point: PointResult, problem: ReportProblem | undefined, result: 
   if (!problem) return { ...head, message: outcome, lines: symptoms }
   return { ...head, message: problem.brief ?? problem.headline, lines: problemLines(problem) }
 }
-
-const entryCases = (result: HuntResult): TestCase[] =>
-  unusedEntries(result).map((entry) => ({ group: 'accepted', name: entry.id, tag: 'skipped', message: entryLine(entry), lines: [] }))

@@ -1,8 +1,9 @@
 /** Turns the result of a check of manifests into a report. */
-import { entryLine, unusedEntries } from '../../../base/accepted.js'
+
 import { tally } from '../../../base/lists.js'
 import { producerOf } from '../../../base/version.js'
 import type { FilterName } from '../../../faults/verdicts/filters.js'
+import { entriesBlock, entryCases } from '../../../faults/verdicts/report/accepted.js'
 import { remark, tableHtml } from '../../../faults/verdicts/report/html.js'
 import type { Block, Report, ReportProblem } from '../../../faults/verdicts/report/model.js'
 import { count, some, without } from '../../../faults/verdicts/report/parts.js'
@@ -54,22 +55,13 @@ export function manifestReport(given: ManifestResult, options: ReplayOptions = {
     notChecked: without(notChecked, [...reasons, ...ofApplications]),
     sections: [
       { title: 'Not checked', lines: without(ofApplications, reasons) },
-      { title: 'Entries', lines: unusedEntries(result).map(entryLine) },
+      entriesBlock(result),
       { title: 'Applications', html: () => applicationsHtml(applications) },
       { title: 'Pods on nodes', html: firstRun && (() => podChart(firstRun)) },
       ...assumptionBlocks(result),
     ],
     producer: producerOf(result),
-    junit: {
-      group: 'manifests',
-      cases: unusedEntries(result).map((entry) => ({
-        group: 'accepted',
-        name: entry.id,
-        tag: 'skipped',
-        message: entryLine(entry),
-        lines: [],
-      })),
-    },
+    junit: { group: 'manifests', cases: entryCases(result) },
     style: manifestStyle,
   }
 }
