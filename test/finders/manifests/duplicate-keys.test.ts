@@ -40,7 +40,7 @@ t.test('a duplicate key in JSON fails the check, unless the upgrade removes it',
 t.test("equal values in a chart are a note, except in Flux's applications", async (t) => {
   const output = `---\n# Source: shop/templates/a.yaml\n${settings('data:\n  a: same\n  a: same\n  b: one\n  b: other')}`
   const entries = (await createOutputReader()('shop', output)).map((manifest) => ({ object: manifest.object, manifest }))
-  const notesOf = (isFlux) => Object.fromEntries(findDuplicateKeys(entries, isFlux).map(({ field, isNote }) => [field.at(-1), isNote]))
-  t.strictSame(notesOf(false), { a: true, b: false })
-  t.strictSame(notesOf(true), { a: false, b: false })
+  const notesOf = (deployer) => Object.fromEntries(findDuplicateKeys(entries, deployer).map(({ field, isNote }) => [field.at(-1), isNote]))
+  t.strictSame(notesOf(undefined), { a: true, b: false })
+  t.strictSame(notesOf('flux'), { a: false, b: false })
 })

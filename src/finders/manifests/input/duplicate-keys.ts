@@ -9,21 +9,22 @@ import { withOwnScope } from './broken-links.js'
 import type { Entry } from './entries.js'
 import { existsAlready } from './gitops.js'
 
+type Deployer = 'flux' | 'argo'
+
 const keysPerObjectMax = 5
 
 const isKind = ({ path }: DuplicateKey): boolean => formatPath(path) === 'kind'
 const losesValue = ({ earlier, later }: DuplicateKey): boolean => !semanticallyEqual(earlier, later)
 
-/** `isFlux` is set for an application of Flux. */
-export const findDuplicateKeys = (entries: readonly Entry[], isFlux: boolean): InputProblem[] =>
-  entries.filter(({ manifest }) => !existsAlready(manifest)).flatMap((entry) => problemsOf(entry, isFlux))
+export const findDuplicateKeys = (entries: readonly Entry[], deployer: Deployer | undefined): InputProblem[] =>
+  entries.filter(({ manifest }) => !existsAlready(manifest)).flatMap((entry) => problemsOf(entry, deployer))
 
-function problemsOf(entry: Entry, isFlux: boolean): InputProblem[] {
+function problemsOf(entry: Entry, deployer: Deployer | undefined): InputProblem[] {
   const { duplicateKeys = [], helm } = entry.manifest
   if (duplicateKeys.length === 0) return []
   const object = withOwnScope(entry)
-  // Many charts write a label twice, and Helm installs them. Flux passes every chart through kustomize, which refuses that.
-  const allowsEqualValues = helm === 'output' && !isFlux
+  // Many charts write a label twice, and Helm and Argo CD install them. Flux passes every chart through kustomize, which refuses that.
+  const allowsEqualValues = deployer === 'argo' || (helm === 'output' && deployer !== 'flux')
   const problemOf = (key: DuplicateKey): InputProblem => ({
     rule: 'duplicate-key',
     object,

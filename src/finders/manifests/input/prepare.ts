@@ -73,6 +73,7 @@ export async function prepare(input: CheckInput, options: ManifestCheckOptions):
   const plans = planReleases({ ...input, first, second, recording, prunes: input.prunes, namespace }, assumed)
   const { before, after } = plans
   const everything = objectsOf([...new Set([...before, ...after])]).filter(affectsPods)
+  const deployer = (input.upgradeSync ?? input.sync)?.isArgo ? 'argo' : 'flux'
   const nodeEntries = given.filter(isNode)
   const own = nodeEntries.map(({ manifest }) => ownNode(manifest, assumed))
   const podsOf = podCounter(everything, own.length || 3)
@@ -101,7 +102,7 @@ export async function prepare(input: CheckInput, options: ManifestCheckOptions):
     apis,
     nodes,
     links: await findBrokenLinks({ before, after, nodes }),
-    duplicateKeys: findDuplicateKeys([...after, ...nodeEntries], deployers === 'resolved' && !(input.upgradeSync ?? input.sync)?.isArgo),
+    duplicateKeys: findDuplicateKeys([...after, ...nodeEntries], deployers === 'resolved' ? deployer : undefined),
     hasOwnNodes: own.length > 0,
     ...releases,
     liveReplicas: objectsOf(exported)
