@@ -8,20 +8,13 @@ import { huntReport, plansOf } from '../finders/hunt/report/report.js'
 import type { HuntResult } from '../finders/hunt/types.js'
 import { writeText } from '../kernel/trace/drivers/save.js'
 import { toYaml } from '../kubernetes/api/codec/yaml-text.js'
-import { printJson } from './output.js'
-import { note, printReport } from './report-output.js'
+import { note, type PrintFlags, printReport, reportFileBlock } from './report-output.js'
 
 interface HuntOutputOptions {
   /** The plans are written beside it. A replay has none, so that the files of the hunt that it came from stay. */
   readonly resultFile: string | undefined
   /** `isSaved` is true for the reports that go into files. */
   replayCommand(planFile: string, result: HuntResult, isSaved: boolean): string
-}
-
-interface PrintFlags {
-  readonly json?: boolean
-  readonly verbose?: boolean
-  readonly quiet?: boolean
 }
 
 export class HuntOutput {
@@ -45,11 +38,9 @@ export class HuntOutput {
     if (junitFile) await writeText(junitFile, junitOf(report))
   }
 
-  print(result: HuntResult, flags: PrintFlags, htmlFile: string | undefined): void {
-    if (flags.json) {
-      printJson(result)
-      if (htmlFile && !flags.quiet) note(`Report: ${htmlFile}`)
-    } else printReport(this.#reportOf(result, false), flags, htmlFile ? [{ title: 'Report', lines: [htmlFile], form: 'verbatim' }] : [])
+  print(result: HuntResult, flags: PrintFlags & { readonly quiet?: boolean }, htmlFile: string | undefined): void {
+    printReport(this.#reportOf(result, false), result, flags, [reportFileBlock(htmlFile)])
+    if (flags.json && htmlFile && !flags.quiet) note(`Report: ${htmlFile}`)
   }
 
   async #savePlans(result: HuntResult): Promise<void> {

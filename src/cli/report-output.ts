@@ -1,7 +1,9 @@
 /** How the bug finders print their progress and their reports. */
+import { reportJson } from '../faults/verdicts/report/json.js'
 import type { Block, Report } from '../faults/verdicts/report/model.js'
 import { type TextOptions, textOf } from '../faults/verdicts/report/text.js'
 import { printable } from '../kubernetes/why/format.js'
+import { printJson } from './output.js'
 
 const eraseLine = '\r\x1b[2K'
 const logMs = { first: 5_000, interval: 15_000 }
@@ -39,9 +41,18 @@ export const textOptionsFor = (stream: NodeJS.WriteStream, verbose: boolean | un
   width: (stream.isTTY && stream.columns) || undefined,
 })
 
-/** `more` has what only the command knows, such as the path of the HTML report. */
-export function printReport(report: Report, { verbose }: { readonly verbose?: boolean | undefined }, more: readonly Block[] = []): void {
+export interface PrintFlags {
+  readonly json?: boolean | undefined
+  readonly verbose?: boolean | undefined
+}
+
+/** With --json, it prints the finder's own `result` with the report in it. `more` has what only the command knows, such as a file's path. */
+export function printReport(report: Report, result: object, { json, verbose }: PrintFlags, more: readonly Block[] = []): void {
   clearProgress()
   const options = { ...textOptionsFor(process.stdout, verbose), more, hint: '--verbose shows more' }
-  process.stdout.write(`${textOf(report, options)}\n`)
+  if (json) printJson({ ...result, report: reportJson(report, more) })
+  else process.stdout.write(`${textOf(report, options)}\n`)
 }
+
+/** The block that names the HTML report, if there is one. */
+export const reportFileBlock = (path: string | undefined): Block => ({ title: 'Report', lines: path ? [path] : [], form: 'verbatim' })

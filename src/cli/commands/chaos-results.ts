@@ -15,8 +15,7 @@ import { junitOf } from '../../faults/verdicts/report/junit.js'
 import type { Report } from '../../faults/verdicts/report/model.js'
 import { type SearchSummary, searchReport, withVerdict } from '../../finders/chaos/tries/report.js'
 import { ifRewritable, writeText } from '../../kernel/trace/drivers/save.js'
-import { printJson } from '../output.js'
-import { clearProgress, note, printReport } from '../report-output.js'
+import { note, printReport, reportFileBlock } from '../report-output.js'
 import type { RunOptions } from './chaos-options.js'
 import { fileNameOf, type Saved, shrinkRunsOf, shrunkFileOf } from './chaos-shrink.js'
 
@@ -102,10 +101,7 @@ export async function conclude(options: RunOptions, reported: Reported, shrink: 
     if (shrunk && report) await writeText(report, htmlOf(reportOf(options, { ...reported, shrunk })))
     if (shrunk && junit) await writeText(junit, junitOf(reportOf(options, { ...reported, shrunk })))
   } finally {
-    clearProgress()
-    if (options.json) printJson({ ...jsonOf(reported), shrunk })
-    else
-      printReport(reportOf(options, { ...reported, shrunk }), options, [{ title: 'Report', lines: path ? [path] : [], form: 'verbatim' }])
+    printReport(reportOf(options, { ...reported, shrunk }), { ...jsonOf(reported), shrunk }, options, [reportFileBlock(path)])
   }
 }
 

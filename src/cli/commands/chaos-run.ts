@@ -12,7 +12,7 @@ import { clearProgress, note } from '../report-output.js'
 import { checkRunFlags, type RunOptions } from './chaos-options.js'
 import { printProgress } from './chaos-progress.js'
 import { checkOutputs, conclude, failedStartKeeper } from './chaos-results.js'
-import { replayCommand, shrink } from './chaos-shrink.js'
+import { replayCommand, replayOfGenerated, shrink } from './chaos-shrink.js'
 import { basePlan, interruption } from './chaos-start.js'
 
 /** The exit code reflects the verdict of the first run. */
@@ -35,9 +35,8 @@ export async function run(options: RunOptions & { readonly name: string }, path:
       return exitCodes.ok
     }
     const result = await cluster.run(plan, { mayIdle: false, onEvent: printProgress })
-    await conclude(options, { run: result, replay: replayOf(options, plan, path) }, () =>
-      shrink(options, cluster, result, { signal: interrupt }),
-    )
+    const replay = options.random ? await replayOfGenerated(options, result) : replayOf(options, plan, path)
+    await conclude(options, { run: result, replay }, () => shrink(options, cluster, result, { signal: interrupt }))
     const { outcome } = result.verdict
     return outcome === 'aborted' ? exitCodes.violated : exitCodeByOutcome[outcome]
   } finally {
@@ -46,9 +45,7 @@ export async function run(options: RunOptions & { readonly name: string }, path:
   }
 }
 
-/** A generated plan can be replayed only from a file. */
 function replayOf(options: RunOptions, { seed, durationMs }: Plan, path: string | undefined): string | undefined {
-  if (options.random) return options.savePlan && replayCommand(options, options.savePlan)
   const overrides = [
     ...(options.seed === undefined ? [] : ['--seed', seed]),
     ...(options.duration === undefined ? [] : ['--duration', `${durationMs}ms`]),

@@ -18,7 +18,7 @@ import { clearProgress, note, showProgress } from '../report-output.js'
 import { checkSearchFlags, type RunOptions } from './chaos-options.js'
 import { printProgress } from './chaos-progress.js'
 import { checkOutputs, conclude, failedStartKeeper, keepReport, writeReports } from './chaos-results.js'
-import { replayCommand, type Saved, shrink, shrinkSimulated } from './chaos-shrink.js'
+import { replayOfGenerated, type Saved, shrink, shrinkSimulated } from './chaos-shrink.js'
 import { basePlan, interruption } from './chaos-start.js'
 
 const minutesOf = (ms: number): string => `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1_000) % 60).padStart(2, '0')}`
@@ -81,7 +81,7 @@ async function searchAndReport(opened: OpenSearch<RunOptions>): Promise<number> 
       : shrink(options, cluster, run, { ...limits, symptom: found.tries.at(-1)?.symptom })
   }
   await savePlanOf(options, run, summary)
-  const replay = options.savePlan && !isSimulated ? replayCommand(options, options.savePlan) : undefined
+  const replay = isSimulated ? undefined : await replayOfGenerated(options, run)
   await conclude(options, { run, search: summary, replay }, shrinkFailure)
   return exitCodeByOutcome[found.outcome]
 }

@@ -56,6 +56,16 @@ export async function shrinkSimulated(opened: OpenSearch<RunOptions>, base: Plan
   return { ...shrunk, file, replay }
 }
 
+/** A generated plan can be replayed only from a file. So this saves a failed one that neither --save-plan nor the shrinking saves. */
+export async function replayOfGenerated(options: RunOptions, { plan, verdict }: ChaosResult): Promise<string | undefined> {
+  if (options.savePlan) return replayCommand(options, options.savePlan)
+  const isShrunk = shrinkRunsOf(options) > 0 && plan.steps.length > 0
+  if (verdict.outcome !== 'failed' || isShrunk) return undefined
+  const file = `${fileNameOf(plan)}.failed.json`
+  await writeText(file, `${formatPlan(plan)}\n`)
+  return replayCommand(options, file)
+}
+
 /** `more` has the flags that changed the plan in the file. */
 export function replayCommand(options: RunOptions, file: string, more: readonly string[] = []): string {
   const { ephemeral, name = '', nodes = 1, apiServers, runtime, powerLoss, clientNode, manifests = [] } = options

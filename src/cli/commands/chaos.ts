@@ -20,8 +20,8 @@ import { readTextFile } from '../../kubernetes/client/drivers/user-file.js'
 import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { registrationOf } from '../local-clusters/registry.js'
 import { call } from '../local-clusters/socket/call.js'
-import { print, printJson, table } from '../output.js'
-import { printReport } from '../report-output.js'
+import { print, table } from '../output.js'
+import { printReport, reportFileBlock } from '../report-output.js'
 import { withManifests } from './plan-manifests.js'
 
 interface ChaosOptions {
@@ -60,8 +60,7 @@ export async function check({ model, maxSteps, elle, report, json, verbose }: Ch
   if (elle) await writeText(elle, formatForElle(history))
   const shown = historyReport(path, result, history)
   if (report) await writeText(report, htmlOf(shown))
-  if (json) printJson(result)
-  else printReport(shown, { verbose }, [{ title: 'Report', lines: report ? [report] : [], form: 'verbatim' }])
+  printReport(shown, result, { json, verbose }, [reportFileBlock(report)])
   return exitCodeByOutcome[result.outcome]
 }
 

@@ -17,7 +17,6 @@ import { invalidManifest } from '../../kubernetes/client/manifest-objects.js'
 import { splitArguments } from '../../kubernetes/flags/parse.js'
 import { printable } from '../../kubernetes/why/format.js'
 import { exitCodeByOutcome } from '../exit-codes.js'
-import { printJson } from '../output.js'
 import { clearProgress, printReport, showProgress } from '../report-output.js'
 import { prepareReports, type ReportFlags, writeReports } from './check-reports.js'
 
@@ -106,14 +105,12 @@ async function readStandardInput({ signal, counter }: ReadOptions): Promise<Mani
 }
 
 async function writeResult(flags: ManifestFlags, result: ManifestResult): Promise<void> {
-  const { json = false } = flags
   const replayOf = (finding: ManifestFinding): string => replayCommand(flags, finding)
   const replayHint = pathsOf(flags).includes('-') ? 'pipe the same manifests into this command' : undefined
   const options = { replayOf, replayHint }
   const withCommand = (finding: ManifestFinding): object => ({ ...finding, timeline: undefined, replayCommand: replayOf(finding) })
   const lists = { findings: result.findings.map(withCommand), notes: result.notes.map(withCommand) }
-  if (json) printJson({ ...result, ...lists, timelines: undefined, replayHint })
-  else printReport(manifestReport(result, options), flags)
+  printReport(manifestReport(result, options), { ...result, ...lists, timelines: undefined, replayHint }, flags)
   await writeReports(flags, result, options)
 }
 

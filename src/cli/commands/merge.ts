@@ -6,6 +6,7 @@ import { shellOf } from '../../base/shell.js'
 import { formatPlan } from '../../faults/plan/plan.js'
 import { htmlOf } from '../../faults/verdicts/report/html.js'
 import { junitOf } from '../../faults/verdicts/report/junit.js'
+import type { Block } from '../../faults/verdicts/report/model.js'
 import { mergeSearches, readSearchReport } from '../../finders/chaos/shards.js'
 import { searchReport } from '../../finders/chaos/tries/report.js'
 import { failureOf } from '../../finders/chaos/tries/simulation.js'
@@ -17,8 +18,7 @@ import { writeText } from '../../kernel/trace/drivers/save.js'
 import { unreadable } from '../../kubernetes/client/drivers/user-file.js'
 import { exitCodeByOutcome } from '../exit-codes.js'
 import { HuntOutput } from '../hunt-output.js'
-import { printJson } from '../output.js'
-import { printReport } from '../report-output.js'
+import { printReport, reportFileBlock } from '../report-output.js'
 import { makeFolders } from './hunt.js'
 
 interface MergeFlags {
@@ -77,7 +77,8 @@ async function readResult(path: string): Promise<Input[]> {
     process.stderr.write(`Warning: "${path}" holds no result\n`)
     return []
   }
-  const result: unknown = await Promise.resolve(text).then(JSON.parse).catch(fail)
+  // The report that --json adds describes one shard only.
+  const { report: _, ...result } = Object(await Promise.resolve(text).then(JSON.parse).catch(fail))
   const hunt = readHuntResult(result)
   const search = readSearchReport(result)
   if (!hunt && !search) throw unreadable(file, 'it is neither the result of a hunt nor the --json output of a chaos search')
@@ -85,7 +86,7 @@ async function readResult(path: string): Promise<Input[]> {
 }
 
 async function reportSearch(flags: MergeFlags & { readonly report: string }, shards: readonly ChaosSearchReport[]): Promise<number> {
-  const { out, report, junit, json = false } = flags
+  const { out, report, junit } = flags
   const merged = mergeSearches(shards)
   const { search } = merged
   const failed = shards.filter((shard) => shard.search.outcome === 'failed')
@@ -97,13 +98,7 @@ async function reportSearch(flags: MergeFlags & { readonly report: string }, sha
   const shown = searchReport(merged, search, { shrunk: merged.shrunk })
   await writeText(report, htmlOf(shown))
   if (junit) await writeText(junit, junitOf(shown))
-  const files = { Plans: plans.map((_, i) => fileOf(i)), Report: [report] }
-  if (json) printJson(merged)
-  else
-    printReport(
-      shown,
-      flags,
-      Object.entries(files).map(([title, lines]) => ({ title, lines, form: 'verbatim' })),
-    )
+  const planFiles: Block = { title: 'Plans', lines: plans.map((_, i) => fileOf(i)), form: 'verbatim' }
+  printReport(shown, merged, flags, [planFiles, reportFileBlock(report)])
   return exitCodeByOutcome[search.outcome]
 }

@@ -7,6 +7,7 @@ import { type Coverage, missing } from '../../cluster/sim/coverage.js'
 import type { RunResult, RunSpec } from '../../cluster/sim/run.js'
 import { hasCrashed, hasFailed } from '../../cluster/sim/tally.js'
 import { describeStep } from '../../faults/plan/describe-fault.js'
+import { problemJson, reportJson } from '../../faults/verdicts/report/json.js'
 import type { Block, Report, ReportProblem } from '../../faults/verdicts/report/model.js'
 import { without } from '../../faults/verdicts/report/parts.js'
 import { blockLines, problemLines, textOf } from '../../faults/verdicts/report/text.js'
@@ -34,11 +35,9 @@ export function show(completed: CompletedRun, { json = false, verbose }: OutputF
   const options = textOptionsFor(process.stdout, verbose)
   const about = { title: 'Faults', lines: result.about === undefined ? [] : [result.about] }
   const remarks = [about, ...remarkBlocks(result), ...(hasCrashed(result) ? [replayBlock(completed)] : [])]
-  print(shown, json, () =>
-    (hasFailed(result) ? problemLines(problemOf(completed), options) : [runLine(completed), ...blockLines(remarks, '  ', options)]).join(
-      '\n',
-    ),
-  )
+  const problem = hasFailed(result) ? problemOf(completed) : undefined
+  const lines = (): string[] => (problem ? problemLines(problem, options) : [runLine(completed), ...blockLines(remarks, '  ', options)])
+  print({ ...shown, problem: problem && problemJson(problem) }, json, () => lines().join('\n'))
 }
 
 function problemOf(completed: CompletedRun): ReportProblem {
@@ -93,7 +92,7 @@ export function showAssessment(assessment: Assessment, { json, verbose, shrink }
   const hint = outcome === 'failed' && !shrink ? '--shrink looks for the fewest steps' : undefined
   note(
     json
-      ? JSON.stringify({ outcome, checked, notChecked, hidden, troupeVersion })
+      ? JSON.stringify({ outcome, checked, notChecked, hidden, troupeVersion, report: reportJson(report) })
       : textOf(report, { ...textOptionsFor(process.stderr, verbose), hint }),
   )
 }

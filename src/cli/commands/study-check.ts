@@ -2,6 +2,7 @@
 import { CodedError } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
 import { producerOf, troupeVersion } from '../../base/version.js'
+import { reportJson } from '../../faults/verdicts/report/json.js'
 import type { Report } from '../../faults/verdicts/report/model.js'
 import { textOf } from '../../faults/verdicts/report/text.js'
 import { saveTrace, traceFormatOf } from '../../kernel/trace/drivers/save.js'
@@ -28,7 +29,8 @@ export async function check(file: string, flags: CheckFlags): Promise<number> {
   const replay = result.counterexample && `troupe study check ${shellOf(process).word(file)} ${replayFlags(result.counterexample)}`
   const isSample = result.outcome === 'passed' && flags.strategy !== 'exhaustive' && flags.schedule === undefined
   const options = { ...textOptionsFor(process.stdout, false), hint: isSample ? '--strategy exhaustive tries every order' : undefined }
-  print({ ...result, replay }, json, () => textOf(reportOf(result, replay), options))
+  const report = reportOf(result, replay)
+  print({ ...result, replay, report: reportJson(report) }, json, () => textOf(report, options))
   return exitCodeByOutcome[result.outcome]
 }
 

@@ -239,6 +239,7 @@ t.test('troupe sim', { timeout }, async (t) => {
     [['--scenario', 'race', '--strategy', 'directed', '--plan', never], 2, /Cannot use --plan/],
     [['--scenario', 'race', '--strategy', 'exhaustive', '--plan', never], 2, /Cannot use --plan/],
     [['--scenario', 'race', '--strategy', 'exhaustive', '--orders', '1', '--json'], 7, /"outcome":"inconclusive".*limit of runs/],
+    [['--scenario-file', 'assert.mjs', '--json'], 6, /"problem":{"status":"failed".*"title":"Replay".*"report":{/s],
   ]) {
     const [exit, text] = await new Promise((resolve) =>
       execFile(process.execPath, [main, 'sim', ...args], { cwd }, (error, stdout, stderr) => resolve([error?.code ?? 0, stdout + stderr])),

@@ -1,6 +1,7 @@
 /** The text, HTML and JUnit writers that all bug finders share. */
 import t from 'tap'
 import { htmlOf } from '../../../src/faults/verdicts/report/html.js'
+import { reportJson } from '../../../src/faults/verdicts/report/json.js'
 import { junitOf } from '../../../src/faults/verdicts/report/junit.js'
 import { textOf } from '../../../src/faults/verdicts/report/text.js'
 
@@ -37,6 +38,12 @@ t.test('a failure begins with what went wrong, and fits the width except for its
     [`  Replay:   ${command}`],
   )
   t.match(lines.join(' ').replace(/ +/g, ' '), `number 1 (46 more lines) the thing number 48 the thing number 49 Evidence: ${sentence}`)
+})
+
+t.test('the JSON has every line, and no empty block', async (t) => {
+  const { problems, checked, sections } = reportJson(failed, [{ title: 'Report', lines: [] }])
+  t.strictSame([checked, sections], [many, []])
+  t.strictSame(problems[0].blocks[0], { title: 'Steps', lines: many })
 })
 
 t.test('whatever prevents a pass is always shown, and is an error in JUnit XML', async (t) => {

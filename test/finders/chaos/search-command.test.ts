@@ -48,4 +48,11 @@ t.test('the command needs no flag to choose a search, and has a default budget',
   const flags = ['--manifests', '../web.json', '--runtime', 'sim', '--nodes', '1', '--faults', 'rolling-restart', '--json']
   const { code, stdout, stderr } = await troupe(['chaos', 'search', '../plan.json', ...flags, '--no-shrink'], {})
   t.match({ code, stderr, ...JSON.parse(stdout) }, { code: 6, stderr: ' of 2:00] ', outcome: 'failed', shrunk: undefined })
+  const { outcome, problems } = JSON.parse(stdout).report
+  const replay = problems.flatMap(({ blocks }) => blocks).find(({ title }) => title === 'Replay')
+  t.match(
+    [outcome, replay?.lines],
+    ['failed', [/^troupe chaos run \S+\.failed\.json --ephemeral/]],
+    'a plan that is not shrunk has a replay',
+  )
 })

@@ -59,7 +59,8 @@ t.test('a replay keeps --fail-on and --exclude', async (t) => {
 
 t.test('a finding, its replay and its reports', async (t) => {
   const first = sh(`troupe check my*.yaml --namespace shop --seed 7 ${short} --json`)
-  const { findings, timelines } = JSON.parse(first.stdout)
+  const { findings, timelines, report } = JSON.parse(first.stdout)
+  t.match(report, { outcome: 'failed', problems: [{ status: 'failed', place: "my app's.yaml:17" }] })
   t.same([first.status, timelines, findings[0].location], [6, undefined, { file: "my app's.yaml", line: 17 }])
   t.same(readdirSync(cwd).sort(), Object.keys(files).sort(), 'no report without a request')
   const again = sh(`${findings[0].replayCommand} --json --junit out/a.xml --report out/a.html`)

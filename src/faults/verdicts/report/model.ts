@@ -1,5 +1,5 @@
 /**
- * The report of any bug finder. Each turns its result into a Report, from which text.ts, html.ts and junit.ts write. All texts are plain and
+ * The report of any bug finder. Each turns its result into a Report, from which text.ts, html.ts, junit.ts and json.ts write. All texts are plain and
  * may quote the user's input: the writers escape them.
  */
 import type { Outcome } from '../../../base/obligations.js'
