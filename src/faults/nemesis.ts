@@ -262,7 +262,7 @@ class Run {
     const steps = [...this.#steps.records.values()]
     const anyStep: Obligation = {
       measured: steps.filter((step) => step.effectiveRounds() > 0).length,
-      unmet: this.#plan.steps.length > 0 ? 'no step took effect' : 'any fault: the plan has no steps',
+      unmet: this.#plan.steps.length > 0 ? 'no injected fault had any effect' : 'any fault: the plan has no steps',
       optional: mayIdle || steps.length === 0,
     }
     const isSimulated = simulatesPods(this.#cluster)

@@ -49,7 +49,7 @@ t.test('optional steps, faults of no size, and probes that miss the faults', asy
     [{ steps: [jump, { ...idle, optional: true }] }, []],
     [{ steps: [jump] }, []],
     [{ steps: [kill, idle] }, ['step "idle" never took effect']],
-    [{ steps: [{ ...idle, optional: true }] }, ['no step took effect']],
+    [{ steps: [{ ...idle, optional: true }] }, ['no injected fault had any effect']],
     [{ steps: [pause], probes: probes('1s') }, []],
     [{ steps: [pause], probes: probes('1.5s') }, unseen('pause')],
     [{ steps: [kill], probes: probes('1.5s') }, []],

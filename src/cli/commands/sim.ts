@@ -12,7 +12,7 @@ import type { Coverage } from '../../cluster/sim/coverage.js'
 import type { CheckedScenario, RunSpec } from '../../cluster/sim/run.js'
 import type { Scenario } from '../../cluster/sim/scenarios/scenario.js'
 import { seedAt } from '../../cluster/sim/seeds.js'
-import { DirectedTally, hasFailed, isNotable, Tally } from '../../cluster/sim/tally.js'
+import { DirectedTally, hasCrashed, hasFailed, Tally } from '../../cluster/sim/tally.js'
 import { parsePlanText } from '../../faults/plan/parse-plan.js'
 import { formatPlan, type Plan } from '../../faults/plan/plan.js'
 import { inPlanFile } from '../../faults/plan/plan-reader.js'
@@ -100,6 +100,7 @@ async function search(options: SimOptions): Promise<number> {
     for (let n = 0; seeds === undefined || n < seeds; n++) yield specOf(options, n, plan)
   }
   const tally = new Tally()
+  const printRun = runPrinter(options)
   const { failed, coverage, interrupted, summary, speed } = await sweep({
     specs: specs(),
     ...(seeds === undefined ? {} : { of: seeds }),
@@ -107,7 +108,7 @@ async function search(options: SimOptions): Promise<number> {
     untilFail,
     onRun(completed) {
       tally.add('seeds', completed.result)
-      showIfNotable(completed, options)
+      printRun(completed)
     },
   })
   await reportCoverage(options, coverage)
@@ -115,8 +116,17 @@ async function search(options: SimOptions): Promise<number> {
   return finish(failed, options, own, { ...assessment, interrupted }, () => showAssessment(assessment, options, summary, speed))
 }
 
-function showIfNotable(completed: CompletedRun, options: SimOptions): void {
-  if (options.json || options.verbose || isNotable(completed.result) || completed.result.warnings) show(completed, options)
+/** Returns the function that prints the runs of one sweep. Of the runs that are inconclusive for the same reasons, the text has the first. */
+function runPrinter(options: SimOptions): (completed: CompletedRun) => void {
+  const reasonsShown = new Set<string>()
+  return (completed) => {
+    const { result } = completed
+    const reasons = String(result.unchecked)
+    const hasNewReason = result.outcome === 'inconclusive' && !reasonsShown.has(reasons)
+    if (hasNewReason) reasonsShown.add(reasons)
+    const isNotable = hasFailed(result) || hasCrashed(result) || hasNewReason || result.warnings
+    if (options.json || options.verbose || isNotable) show(completed, options)
+  }
 }
 
 const interruption = unmeasured('the rest of the search, which was interrupted')
@@ -218,6 +228,7 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
   const rest = points.length < all.length ? ` of ${kinds} kinds; running ${points.length} (use --points ${all.length} to run all)` : ''
   process.stderr.write(`Found ${all.length} points at which to inject a fault${rest}\n`)
   const tally = new DirectedTally(prepared)
+  const printRun = runPrinter(options)
   const { failed, coverage, interrupted, summary, speed } = await sweep({
     specs: points.map(({ number }) => ({ ...spec, strategy: `directed:${number}` })),
     of: points.length,
@@ -225,7 +236,7 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
     untilFail,
     onRun(completed) {
       tally.add('points', completed.result)
-      showIfNotable(completed, options)
+      printRun(completed)
     },
   })
   const rows = [...tally.groups].map(([group, count]) => [

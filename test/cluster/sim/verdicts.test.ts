@@ -234,12 +234,16 @@ t.test('troupe sim', { timeout }, async (t) => {
     [['--scenario-file', 'throw.mjs', '--strategy', 'exhaustive'], 0, /Crash: a: disk full/],
     [['--scenario-file', 'exit.mjs'], 1, /exited before the simulation had a result/],
     [['--scenario-file', 'exit.mjs', '--seeds', '2'], 1, /Seed 1 ended without a result.*\nReplay: /],
-    [['--scenario-file', 'idle.mjs', '--seeds', '2'], 7, /INCONCLUSIVE .*\n(.*\n)? {2}Not checked: drop\(\) of casts from a to a/],
+    [
+      ['--scenario-file', 'idle.mjs', '--seeds', '2'],
+      7,
+      /^seed 1 {2}INCONCLUSIVE .*\n(.*\n)? {2}Not checked: drop\(\) of casts from a to a(?!.*seed 2)/s,
+    ],
     [['--scenario', 'race', '--plan', never], 7, /INCONCLUSIVE .*\n(.*\n)? {2}Not checked: /],
     [['--scenario', 'race', '--strategy', 'directed', '--plan', never], 2, /Cannot use --plan/],
     [['--scenario', 'race', '--strategy', 'exhaustive', '--plan', never], 2, /Cannot use --plan/],
     [['--scenario', 'race', '--strategy', 'exhaustive', '--orders', '1', '--json'], 7, /"outcome":"inconclusive".*limit of runs/],
-    [['--scenario-file', 'assert.mjs', '--json'], 6, /"problem":{"status":"failed".*"title":"Replay".*"report":{/s],
+    [['--scenario-file', 'assert.mjs', '--seeds', '2', '--json'], 6, /"problem":{"status":"failed".*"title":"Replay".*"report":{/s],
   ]) {
     const [exit, text] = await new Promise((resolve) =>
       execFile(process.execPath, [main, 'sim', ...args], { cwd }, (error, stdout, stderr) => resolve([error?.code ?? 0, stdout + stderr])),

@@ -26,7 +26,7 @@ const blocks = [
 const failed = { ...passed, outcome: 'failed', problems: [{ status: 'failed', headline: '2 writes were lost', blocks }] }
 
 t.test('a pass is short, counts what it leaves out, and has it all if it is verbose', async (t) => {
-  t.match(textOf(passed), /^Checked: .* and \d+ more\nNot checked: .* and \d+ more\nOutcome: passed \(3 runs\)$/)
+  t.match(textOf(passed), /^Checked: .* and \d+ more\nNot checked: (.* number \d\n){3} +\(47 more lines\)\nOutcome: passed \(3 runs\)$/)
   for (const report of [textOf(passed, { verbose: true }), htmlOf(passed), junitOf(passed)]) t.equal(report.match(/number 49/g).length, 2)
 })
 

@@ -209,7 +209,7 @@ t.test('the summary of a long search fits on a screen, and counts what it leaves
   })
   t.match(
     textOf(searchReport(verdictOnly(base, 'passed', [], 0), found)),
-    /^Checked: +plan 0; .* and \d+ more\nNot checked: .* and \d+ more\nOutcome: passed [^\n]*$/,
+    /^Checked: +plan 0; .* and \d+ more\nNot checked: (.*\n){3} +\(\d+ more lines\)\nOutcome: passed [^\n]*$/,
   )
 })
 

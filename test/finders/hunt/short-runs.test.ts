@@ -22,7 +22,7 @@ function test(title, behaviour, values, options, check) {
 
 test('a short run covers one change, and the result says so', 'correct', 'abcd', {}, (t, { lives, report, progress }) => {
   t.same([...new Set(lives)].sort(), ['a', 'ab', 'abcd', 'bc', 'cd'])
-  t.match(report, /Not checked: .*the other changes: 7 short runs .*\(--whole-runs makes all\).*\nOutcome: passed/s)
+  t.match(report, /Not checked: .*the whole workload: 7 short runs .*\(--whole-runs makes all\).*\nOutcome: passed/s)
   t.same([progress[0].remainingMs, progress.at(-1).remainingMs > 0], [undefined, true], 'the time left is known after a point')
 })
 

@@ -13,8 +13,9 @@ export interface TextOptions {
   readonly more?: readonly Block[]
 }
 
-/** Outside the verbose text: the characters of the lines "Checked" and "Not checked", and the number of notes. */
-const scopeLengthMax = 300
+/** Outside the verbose text: the characters of "Checked", the lines of "Not checked", and the number of notes. */
+const checkedLengthMax = 300
+const notCheckedMax = 4
 const notesMax = 5
 const labelWidthMax = 13
 const widthMin = 40
@@ -32,7 +33,7 @@ export function textOf(report: Report, options: TextOptions = {}): string {
     { title: reasonTitles[outcome], lines: reasons },
     ...sections,
     { title: 'Checked', lines: verbose ? report.checked : isFailed ? [] : firstOf(report.checked) },
-    { title: 'Not checked', lines: verbose ? report.notChecked : isFailed ? [] : firstOf(report.notChecked) },
+    { title: 'Not checked', lines: verbose ? report.notChecked : isFailed ? [] : folded(report.notChecked, notCheckedMax, 0) },
     // A seed replays only in the version that printed it.
     { title: 'Version', lines: verbose || outcome !== 'passed' ? [producer] : [] },
     ...more,
@@ -72,7 +73,7 @@ export function blockLines(blocks: readonly Block[], indent: string, { verbose, 
 /** As many items as fit in about three lines, joined into one. */
 function firstOf(items: readonly string[]): string[] {
   let length = 0
-  const kept = items.filter((item, i) => (length += item.length) <= scopeLengthMax || i === 0)
+  const kept = items.filter((item, i) => (length += item.length) <= checkedLengthMax || i === 0)
   const rest = items.length - kept.length
   return kept.length > 0 ? [[...kept, ...(rest > 0 ? [`and ${rest} more`] : [])].join('; ')] : []
 }

@@ -101,7 +101,9 @@ export function assessSearch(facts: SearchFacts): Decision {
     // A plan that had no result at first is not listed as unchecked once a later try has one.
     ...tries.filter((one) => hasResult(one) || !tries.some((other) => other.title === one.title && hasResult(other))).flatMap(obligationOf),
     ...(isBlind ? [outOfScope(`your application under the faults: add a client, or a probe with the phase "during"`)] : []),
-    ...(open.length > 0 ? [outOfScope(`${open.length} of ${count(plans.candidates.length, 'plan')}`)] : []),
+    ...(open.length > 0
+      ? [outOfScope(`${open.length} of ${count(plans.candidates.length, 'plan')}, which the search did not get to finish`)]
+      : []),
     ...linesOfOtherShards(inOtherShards, 'plan').map(outOfScope),
     ...(untried.length > 0 ? [outOfScope(`faults that were never tried: ${untried.join(', ')}`)] : []),
     ...hiddenLine(facts.hidden),

@@ -146,7 +146,7 @@ function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards 
   return [
     ...(tolerated > 0 ? [`the unconfirmed failures that are accepted or below --fail-on (${tolerated})`] : []),
     ...(short > 0
-      ? [`bugs that need the other changes: ${count(short, 'short run')} made only the changes around the fault (--whole-runs makes all)`]
+      ? [`bugs that need the whole workload: ${count(short, 'short run')} made only its changes near the fault (--whole-runs makes all)`]
       : []),
     ...idle.map(({ description, symptoms = [] }) => `${description}: ${symptoms.join(', ')}`),
     ...(inherited > 0 ? [`the fault's effect at the points that an earlier release passed (${inherited})`] : []),
