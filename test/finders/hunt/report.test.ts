@@ -61,7 +61,7 @@ t.test('a pass is short, and names its faults in words', async (t) => {
   const points = ['crash-after', 'crash-before', 'stale-view'].map((fault) => ({ ...point, fault, outcome: 'passed' }))
   const many = Array.from({ length: 30 }, (_, i) => `a limit that has the number ${i}`)
   const text = textFor({ outcome: 'passed', points, checked: many, notChecked: many, varying: many })
-  t.match(text.split('\n'), [/^Checked: .*crashes \(2\), stale caches \(1\)/, /^Not checked: /, /^Outcome: passed/])
+  t.match(text.split('\n'), [/^Checked: .*crashes \(2\), stale caches \(1\)/, /^Not checked: /, /1$/, /2$/, /27 more/, /^Outcome: passed/])
 })
 
 t.test('the replay command keeps the flags that describe the operator, and no credential', async (t) => {
