@@ -24,6 +24,8 @@ const benchmarks = [
   'rest',
   'memory',
   'node-cost',
+  'wide',
+  'wide-nodes',
   'api',
   'writes',
   'watch-order',

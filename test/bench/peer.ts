@@ -18,20 +18,27 @@ export const peerVersions = (directory: string): string[] =>
   [join(directory, 'kube-apiserver'), 'etcd'].map((program) => execFileSync(program, ['--version'], { encoding: 'utf8' }).split('\n')[0])
 
 /** Chooses a port, and writes the files that apiServerFlags() names. */
-export async function writeCredentials(path: (name: string) => string) {
-  const pki = await createPki({ clusterName: 'peer', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
-  const port = await probePort('127.0.0.1', 0)
-  const kubeconfig = renderKubeconfig({ name: 'peer', server: `https://127.0.0.1:${port}`, pki })
+export async function writeCredentials(path: (name: string) => string, address = '127.0.0.1') {
+  const pki = await createPki({ clusterName: 'peer', dnsNames: ['localhost'], ipAddresses: [address] })
+  const port = await probePort(address, 0)
+  const kubeconfig = renderKubeconfig({ name: 'peer', server: `https://${address}:${port}`, pki })
   const publicKey = createPublicKey(pki.serviceAccountKey).export({ type: 'spki', format: 'pem' })
   for (const [name, text] of Object.entries({ ...pki, kubeconfig, publicKey })) writeFileSync(path(name), text)
   return { port, kubeconfig }
 }
 
 /** Resolves when the controllers work: the default service account exists. Client rate limits are raised, as Troupe has none. */
-export async function startPeer({ controllers = '*', bin = peerDirectory, members = 3, managerFlags = {} } = {}) {
+export async function startPeer({
+  controllers = '*',
+  bin = peerDirectory,
+  members = 3,
+  managerFlags = {},
+  serverFlags = {},
+  address = '127.0.0.1',
+} = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'bench-peer-'))
   const path = (name: string) => join(directory, name)
-  const { port, kubeconfig } = await writeCredentials(path)
+  const { port, kubeconfig } = await writeCredentials(path, address)
   const etcd = await realCluster(directory, members)
   const api = apiOf(kubeconfig)
   const log = openSync(path('log'), 'a')
@@ -51,7 +58,7 @@ export async function startPeer({ controllers = '*', bin = peerDirectory, member
   }
   try {
     await etcd.leader()
-    run('kube-apiserver', apiServerFlags(path, port, etcd.endpoints))
+    run('kube-apiserver', { ...apiServerFlags(path, port, etcd.endpoints), 'bind-address': address, ...serverFlags })
     await served('/readyz')
     const client = { kubeconfig: path('kubeconfig'), 'leader-elect': false, 'secure-port': 0, 'kube-api-qps': 5000, 'kube-api-burst': 5000 }
     run('kube-controller-manager', {

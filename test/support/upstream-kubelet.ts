@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import type { Host } from './hosts.js'
 
-const upstream = process.env['TROUPE_UPSTREAM_BIN']
+const upstream = process.env['TROUPE_UPSTREAM_BIN'] ?? process.env['TROUPE_BENCH_PEER']
 export const missingUpstream = !upstream && 'TROUPE_UPSTREAM_BIN is not set: micromamba install -c conda-forge kubernetes-server'
 
 export function startUpstreamKubelet(host: Host, cluster, token: string, settings: object = {}) {
