@@ -12,6 +12,7 @@ import type { Lookup } from '../watch-cache/lookup.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
 import type { AccessCheck, TokenClaims } from './options.js'
 import type { Reader } from './read.js'
+import type { WakeBatcher } from './wake-batcher.js'
 import type { WriteGate } from './write-gate.js'
 
 export interface RequestScope {
@@ -40,6 +41,7 @@ export interface RequestScope {
   readonly tokenSecondsMax?: number | undefined
   /** The minimum duration of a watch without timeoutSeconds. Default: 1800. */
   readonly watchSecondsMin?: number | undefined
+  readonly wakeBatcher: WakeBatcher
   /** Whether a deletion ignores propagationPolicy, and so adds no finalizer for the garbage collector. */
   readonly garbageCollectionOff?: boolean | undefined
   readonly tracksOnlyApplied?: boolean | undefined

@@ -74,6 +74,7 @@ import type { AccessCheck, ResourceSettings, TokenClaims } from './options.js'
 import { heldWatches, writeProgress } from './progress.js'
 import { Reader } from './read.js'
 import type { RequestScope } from './request-scope.js'
+import { WakeBatcher } from './wake-batcher.js'
 import { type Form, storedText } from './wire-form.js'
 import { WriteGate } from './write-gate.js'
 
@@ -229,6 +230,7 @@ function createRequestScope(options: ResourcesOptions, failures: RecentFailures)
     authorize,
     decide: options.decide,
     freeze,
+    wakeBatcher: new WakeBatcher(context.clock),
     watchSecondsMin: settings.watchSecondsMin,
     trustsOwnStatus: settings.trustsOwnStatus,
     tracksOnlyApplied: settings.tracksOnlyApplied,

@@ -34,6 +34,7 @@ import { type ListOptions, parseListOptions, parseResourceVersion } from './list
 import { present } from './present.js'
 import { keyRange, type Reader } from './read.js'
 import { type Selection, selectionOf } from './selection.js'
+import type { WakeBatcher } from './wake-batcher.js'
 
 /** A watch without timeoutSeconds ends after a random time between this and twice this (--min-request-timeout). */
 const watchMsMin = 1_800_000
@@ -48,6 +49,7 @@ export interface WatchScope {
   readonly watchCache: WatchCache
   readonly reader: Reader
   readonly converter: Pick<Converter, 'prepare'>
+  readonly wakeBatcher: WakeBatcher
   /** Default: 1800. */
   readonly watchSecondsMin?: number | undefined
 }
@@ -364,7 +366,12 @@ class Watch extends Feed<Batch> {
       this.#wake = undefined
       wake()
     }
-    if (follower) follower.wake = once
+    if (follower)
+      follower.wake = () => {
+        // The cursor must stay at this event while the wake-up is delayed.
+        this.#resourceCache.resume(follower)
+        this.#scope.wakeBatcher.wake(this.#settings.informer, () => this.#wake?.())
+      }
     this.#wake = once
     return later
   }
