@@ -19,6 +19,8 @@ const bench = 'after-load'
 const [nodes, pods, replicas, writers, watchers, requestsPerCase] = [500, 3_000, 500, 16, 16, 3_000]
 /** Users act a moment after the cluster has fallen quiet. */
 const idleMs = 1_000
+/** Memory is measured after this pause. */
+const restMs = 10_000
 const timeoutMs = 300_000
 const capacity = { cpu: '32', memory: '128Gi', pods: '110' }
 const spec = {
@@ -76,7 +78,7 @@ async function measure(cluster) {
     async () => JSON.parse(String(await ask(reader, 'GET', `${deploymentsPath}/first`))).status.replicas === replicas,
   )
   await allBound()
-  await pause(3 * idleMs)
+  await pause(restMs)
   const { residentMiB } = cluster.usage()
 
   await ask(reader, 'DELETE', `${deploymentsPath}/first`)

@@ -12,6 +12,7 @@
  * The current message follows as JSON. It is published only while the host is looking for a poison message.
  */
 import type { Culprit } from '../poison.js'
+import { collectWhenIdle } from './idle-collection.js'
 import { ownThreadId } from './thread-time.js'
 
 /** The size of the words before the message. */
@@ -28,7 +29,7 @@ const memoryPeriodMs = 400
 const beating = new Set<Int32Array>()
 let timer: NodeJS.Timeout | undefined
 let threadId: number | undefined
-let memory = { at: Number.NEGATIVE_INFINITY, heapUsed: 0, external: 0 }
+let memory = { at: Number.NEGATIVE_INFINITY, heapUsed: 0, heapTotal: 0, external: 0 }
 
 function beatOne(cells: Int32Array): void {
   Atomics.add(cells, 0, 1)
@@ -56,7 +57,11 @@ export function beat(signs: SharedArrayBuffer, periodMs: number): () => void {
   Atomics.store(cells, 4, threadId)
   if (beating.size === 0) {
     beatNow()
-    timer = setInterval(beatNow, periodMs)
+    const collectIfDue = collectWhenIdle()
+    timer = setInterval(() => {
+      beatNow()
+      collectIfDue(memory.heapTotal)
+    }, periodMs)
   }
   beating.add(cells)
   beatOne(cells)
