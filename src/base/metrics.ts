@@ -34,6 +34,8 @@ export interface Metrics {
   total(name: string, help: string): Pick<Gauge, 'set'>
   /** Calls `collect` before each snapshot, to set values that need no counting. It replaces an earlier function with the same key. */
   onCollect(key: string, collect: () => void): void
+  /** Removes every series that has all the labels of one of these sets, which have the same names. What series() has returned for it must not be used again. */
+  forget(labelSets: readonly Labels[]): void
   snapshot(): MetricsSnapshot
   /** Renders all metrics in Prometheus text exposition format 0.0.4. */
   text(): string
@@ -148,6 +150,13 @@ export function createMetrics(): Metrics {
       }
     },
     onCollect: (key, collect) => void collectors.set(key, collect),
+    forget(labelSets) {
+      const [first = {}] = labelSets
+      const names = Object.keys(first)
+      const unwanted = new Set(labelSets.map(render))
+      for (const { values, series = values } of families.values())
+        for (const key of series.keys()) if (unwanted.has(onlyLabels(key, names))) series.delete(key)
+    },
     snapshot,
     text: () => renderSnapshot(snapshot()),
   }
@@ -200,6 +209,12 @@ function render(labels: Labels | undefined): string {
   let text = ''
   for (const key of Object.keys(labels).sort()) text += `${text && ','}${key}="${escaped(labels[key] as string)}"`
   return text
+}
+
+/** The part of rendered labels that has these names. */
+function onlyLabels(rendered: string, names: readonly string[]): string {
+  const labels = [...rendered.matchAll(/(\w+)="(?:[^"\\]|\\.)*"/g)]
+  return labels.flatMap(([label, name = '']) => (names.includes(name) ? label : [])).join(',')
 }
 
 const escaped = (value: string): string => (/[\\"\n]/.test(value) ? value.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n') : value)

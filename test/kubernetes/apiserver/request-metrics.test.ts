@@ -4,13 +4,14 @@ import { createMetrics } from '../../../src/base/metrics.js'
 import { createRequestMetrics } from '../../../src/kubernetes/apiserver/metrics/requests.js'
 import { requestInfo } from '../../../src/kubernetes/apiserver/pipeline/router.js'
 import { until } from '../../support/cluster.js'
+import { definitionOf, definitionsPath } from '../../support/definitions.js'
 import { createServerHarness } from '../../support/server-harness.js'
 
 const info = requestInfo('POST', '/api/v1/namespaces/default/pods', new URLSearchParams())
 
 t.test('the SLI latency excludes queue and webhook waits', async (t) => {
   const metrics = createMetrics()
-  const requests = createRequestMetrics(metrics)
+  const requests = createRequestMetrics(metrics, { removal: () => undefined, isServed: () => true })
   requests.observe(info, { status: 201, elapsedMs: 3_000, waitedMs: 2_875, dryRun: false, bytes: 10 })
   requests.observe(info, { status: 201, elapsedMs: 500, waitedMs: 0, dryRun: true, bytes: 10 })
   const text = metrics.text()
@@ -23,6 +24,41 @@ t.test('the SLI latency excludes queue and webhook waits', async (t) => {
   has(`apiserver_request_sli_duration_seconds_bucket{component="apiserver",${labels},le="0.2"} 1`)
   const series = text.split('\n').flatMap((line) => (line === '' || line.startsWith('#') ? [] : [line.slice(0, line.lastIndexOf(' '))]))
   t.equal(new Set(series).size, series.length, 'no series is duplicated')
+})
+
+t.test('requests for resources that never existed do not add up, and a watch keeps its series until it ends', async (t) => {
+  const metrics = createMetrics()
+  const requests = createRequestMetrics(metrics, { removal: () => undefined, isServed: ({ resource }) => resource === 'pods' })
+  const infoOf = (resource: string) => requestInfo('GET', `/apis/example.com/v1/${resource}`, new URLSearchParams())
+  const resources = () => [...new Set(metrics.text().match(/(?<=\bresource=")[^"]*/g))]
+  let forgotten = 0
+  const { forget } = metrics
+  metrics.forget = (sets) => {
+    forgotten += sets.length
+    forget(sets)
+  }
+  const watch = requests.follow(infoOf('watched'))
+  for (const one of [info, ...Array.from({ length: 3_000 }, (_, i) => infoOf(`r"${i}`))])
+    requests.observe(one, { status: 200, elapsedMs: 1, waitedMs: 0, dryRun: false, bytes: 1 })
+  t.ok(forgotten >= 2_000, 'without a scrape')
+  t.same(resources().sort(), ['pods', 'watched'])
+  watch.ended()
+  t.same(resources(), ['pods'])
+})
+
+t.test("a CRD's series go with it, and start from zero when it returns", async (t) => {
+  const harness = await createServerHarness()
+  t.teardown(() => harness.close())
+  const body = JSON.stringify(definitionOf())
+  const lines = async () => (await harness.request('GET', '/metrics')).text.split('\n').filter((line) => line.includes('widgets'))
+  for (const round of [1, 2]) {
+    await harness.request('POST', definitionsPath, { headers: { 'content-type': 'application/json' }, body })
+    await until('it is served', async () => (await harness.request('GET', '/apis/example.com/v1/widgets')).status === 200)
+    t.match((await lines()).join('\n'), /^apiserver_request_total{code="200".*} 1$/m, `round ${round}`)
+    await harness.request('DELETE', `${definitionsPath}/widgets.example.com`)
+    await until('it is gone', async () => (await harness.request('GET', '/apis/example.com/v1/widgets')).status === 404)
+    t.same(await lines(), [])
+  }
 })
 
 t.test('the metrics that common dashboards and alerts use are exported', async (t) => {

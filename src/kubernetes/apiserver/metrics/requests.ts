@@ -26,6 +26,7 @@ export interface FollowedWatch {
 
 /** The series of one verb, resource and scope. */
 interface Series {
+  readonly info: RequestInfo | undefined
   readonly codes: Map<number, ReturnType<Counter['series']>>
   readonly seconds: Pick<Histogram, 'observe'>
   /** The SLI latency, which excludes waits. */
@@ -40,11 +41,18 @@ const sliSecondsBuckets = [0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4,
 const secondsBuckets = [0.005, 0.025, ...sliSecondsBuckets]
 const bytesBuckets = [1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9]
 
-/** `removal` returns the release that removes a deprecated resource, '' if none is set, or undefined if it is not deprecated. */
-export function createRequestMetrics(
-  metrics: Metrics,
-  removal: (info: RequestInfo) => string | undefined = () => undefined,
-): RequestMetrics {
+/** What the metrics need to know about a request's resource. */
+interface Resources {
+  /** The release that removes a deprecated resource, '' if none is set, or undefined if it is not deprecated. */
+  removal(info: RequestInfo): string | undefined
+  /** False after its CRD was deleted, and for a resource that never existed. */
+  isServed(info: RequestInfo): boolean
+}
+
+/** Series are pruned before each scrape, and whenever their number has doubled from at least this. */
+const prunedSeriesMin = 1_000
+
+export function createRequestMetrics(metrics: Metrics, { removal, isServed }: Resources): RequestMetrics {
   const requests = metrics.counter('apiserver_request_total', 'Counter of apiserver requests.')
   const seconds = metrics.histogram('apiserver_request_duration_seconds', 'Response latency distribution in seconds.', secondsBuckets)
   const sliSeconds = metrics.histogram(
@@ -58,6 +66,21 @@ export function createRequestMetrics(
   const deprecated = metrics.gauge('apiserver_requested_deprecated_apis', 'Gauge of deprecated APIs that have been requested.')
 
   const all = new Map<string, Series>()
+  let pruneAt = prunedSeriesMin
+  /** Forgets the resources that are not served, once their watches have ended. */
+  const prune = (): void => {
+    const idOf = (info: RequestInfo): string => `${info.group}/${info.version}/${info.resource}`
+    const watched = new Set([...all.values()].flatMap(({ info, watches }) => (info && watches > 0 ? idOf(info) : [])))
+    const gone: Labels[] = []
+    for (const [key, { info }] of all) {
+      if (info?.type !== 'resource' || isServed(info) || watched.has(idOf(info))) continue
+      gone.push(resourceOf(info))
+      all.delete(key)
+    }
+    if (gone.length > 0) metrics.forget(gone)
+    pruneAt = Math.max(prunedSeriesMin, 2 * all.size)
+  }
+  metrics.onCollect('requests', prune)
   const seriesOf = (info: RequestInfo | undefined, dryRun: boolean): Series => {
     const key =
       info?.type === 'resource'
@@ -65,7 +88,8 @@ export function createRequestMetrics(
         : `${info?.verb ?? ''} path`
     let series = all.get(key)
     if (!series) {
-      all.set(key, (series = { codes: new Map(), seconds: seconds.series(labelsOf(info, dryRun)), watches: 0 }))
+      if (all.size >= pruneAt) prune()
+      all.set(key, (series = { info, codes: new Map(), seconds: seconds.series(labelsOf(info, dryRun)), watches: 0 }))
       if (info?.type === 'resource') noteDeprecated(info)
     }
     return series

@@ -140,9 +140,15 @@ const requestTimeoutMsDefault = 60_000
 
 export function createHandlerChain(options: HandlerChainOptions): Pipeline {
   const { context, registry, crypto, identity, lookup } = options
-  const metrics = createRequestMetrics(context.metrics, (info) => {
-    const kind = registry.findResource(info)
-    return kind?.deprecation === undefined ? undefined : removedIn(kind)
+  const addons = new AddonApis(options)
+  const metrics = createRequestMetrics(context.metrics, {
+    removal(info) {
+      const kind = registry.findResource(info)
+      return kind?.deprecation === undefined ? undefined : removedIn(kind)
+    },
+    isServed: (info) =>
+      registry.findResource(info) !== undefined ||
+      addons.all().some(({ server }) => server.group === info.group && server.version === info.version),
   })
   const { stored, storedBytes, usage } = options
   const { kubernetesVersion, gates } = registry
@@ -153,7 +159,6 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
   const readiness = new Readiness(context, options.synced, options.isLeaving)
   const { flowControl = flowControlDefault, requestTimeoutMs = requestTimeoutMsDefault } = options
   const flow = createFlowControl({ context, settings: flowControl, lookup, crypto, requestTimeoutMs })
-  const addons = new AddonApis(options)
   const components = new Components({ context, lookup, authorizer: identity.authorizer, kubernetesVersion })
   const paths = createPaths({
     kubernetesVersion,
