@@ -5,10 +5,10 @@
 
 import { conditionIs } from '../../api/meta/conditions.js'
 import { formatTime } from '../../api/meta/time.js'
-import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.js'
 import type { APIService } from '../../api/types/apiregistration-v1.js'
 import { createAbsent, planned } from '../bootstrap/bootstrap.js'
 import { startReconciler } from '../bootstrap/reconcile-queue.js'
+import { definitions, followOutlines } from '../custom-resources/outlines.js'
 import type { Outbound } from '../ports/outbound.js'
 import { removeObject, writeCondition } from '../resource/internal-writes.js'
 import type { RequestScope } from '../resource/request-scope.js'
@@ -20,7 +20,6 @@ import type { ExtensionServers } from './extension-servers.js'
 import { automanaged, customServices } from './local-services.js'
 
 const apiServices = { group: 'apiregistration.k8s.io', resource: 'apiservices' }
-const definitions = { group: 'apiextensions.k8s.io', resource: 'customresourcedefinitions' }
 /** The interval between availability checks when nothing changes. */
 const resyncMs = 30_000
 /**
@@ -99,8 +98,9 @@ export function startApiServiceControllers(scope: RequestScope, options: ApiServ
 /** Maintains one APIService for each served CRD version, and deletes the stale ones. */
 function startCrdRegistration(scope: RequestScope): void {
   const { context, lookup } = scope
+  const outlines = followOutlines(lookup)
   const queue = startReconciler(context, 'custom-api-services', async () => {
-    const wanted = customServices(lookup.list<CustomResourceDefinition>(definitions), formatTime(context.clock.now()))
+    const wanted = customServices(outlines(), formatTime(context.clock.now()))
     const names = new Set(wanted.map(({ metadata }) => metadata.name))
     const own = lookup.list(apiServices).filter(({ metadata }) => metadata.labels?.[automanaged] === 'true')
     await createAbsent(

@@ -26,8 +26,8 @@ import type { RequestScope } from '../resource/request-scope.js'
 import { trackWrite } from '../resource/tracking.js'
 import { storedText } from '../resource/wire-form.js'
 import { deleteInstances } from './instances.js'
+import { definitions, followOutlines } from './outlines.js'
 
-const definitions = { group: 'apiextensions.k8s.io', resource: 'customresourcedefinitions' }
 const cleanup = 'customresourcecleanup.apiextensions.k8s.io'
 const retryMs = 500
 /** Watches on an outdated CRD end after this delay, so that requests in flight can finish. */
@@ -40,6 +40,8 @@ const read = (object: KubeObject): CustomResourceDefinition => object as CustomR
 export function serveDefinitions(scope: RequestScope): void {
   const { context, lookup } = scope
   const served = new RegisteredKinds(scope)
+  const outlines = followOutlines(lookup)
+  const inGroup = (group: string): CustomResourceDefinition[] => outlines().filter(({ spec }) => spec.group === group)
   /** The work queue of CRD names. */
   const queue = new Set<string>()
   let wake = (): void => {}
@@ -55,9 +57,9 @@ export function serveDefinitions(scope: RequestScope): void {
   lookup.subscribe(definitions, ({ type, object }) => {
     if (type === 'DELETED') served.drop(object.metadata.name)
     else served.take(object)
+    enqueue(object.metadata.name)
     // Another CRD in the group may be waiting for a name that this one released.
-    const { group } = read(object).spec
-    for (const other of lookup.list(definitions)) if (read(other).spec.group === group) enqueue(other.metadata.name)
+    for (const other of inGroup(read(object).spec.group)) if (!hasCondition(other, 'NamesAccepted')) enqueue(other.metadata.name ?? '')
   })
 
   const retries = new Map<string, Timer>()
@@ -81,7 +83,7 @@ export function serveDefinitions(scope: RequestScope): void {
       queue.delete(name)
       retries.get(name)?.cancel()
       retries.delete(name)
-      const isDone = reconcile(scope, name, served.kindsOf(name)).catch((error: unknown) => {
+      const isDone = reconcile(scope, name, served.kindsOf(name), inGroup).catch((error: unknown) => {
         if (!(error instanceof CodedError || error instanceof ApiError)) throw error
         if (!isHeld()) context.log.warn('Cannot reconcile a CustomResourceDefinition', { name, message: messageOf(error) })
         return false
@@ -179,7 +181,12 @@ const isValidatedAsStructural = ({ spec, status }: CustomResourceDefinition): bo
   !spec.preserveUnknownFields && !status?.conditions?.some(({ type }) => type === 'NonStructuralSchema')
 
 /** Reconciles one CRD. Returns false if it must be retried. */
-async function reconcile(scope: RequestScope, name: string, kinds: readonly Kind[]): Promise<boolean> {
+async function reconcile(
+  scope: RequestScope,
+  name: string,
+  kinds: readonly Kind[],
+  inGroup: (group: string) => readonly CustomResourceDefinition[],
+): Promise<boolean> {
   const object = scope.lookup.get(definitions, '', name)
   if (!object) return true
   const definition = read(object)
@@ -187,8 +194,7 @@ async function reconcile(scope: RequestScope, name: string, kinds: readonly Kind
     if (!object.metadata.finalizers?.includes(cleanup)) return true
     return finalize(scope, object, kinds)
   }
-  const others = scope.lookup.list(definitions).map(read)
-  const sameGroup = others.filter(({ spec }) => spec.group === definition.spec.group)
+  const sameGroup = inGroup(definition.spec.group)
   const status = definitionStatus(definition, sameGroup, formatTime(scope.context.clock.now()), isValidatedAsStructural(definition))
   return write(scope, object, { status })
 }
