@@ -3,9 +3,11 @@ import { constants, createDeflate, createInflate, type Deflate, type Inflate } f
 import type { CreateHeaderCompression } from '../listener.js'
 
 export const createHeaderCompression: CreateHeaderCompression = (dictionary) => {
-  const deflate = createDeflate({ dictionary })
+  // A separate flush() would be a second trip through the thread pool.
+  const options = { dictionary, flush: constants.Z_SYNC_FLUSH }
+  const deflate = createDeflate(options)
   // through() reports the error.
-  const inflate = createInflate({ dictionary }).on('error', () => {})
+  const inflate = createInflate(options).on('error', () => {})
   return {
     compress: serialized((bytes: Uint8Array) => through(deflate, bytes, Number.POSITIVE_INFINITY)),
     decompress: serialized((bytes: Uint8Array, bytesMax: number) => through(inflate, bytes, bytesMax)),
@@ -16,7 +18,7 @@ export const createHeaderCompression: CreateHeaderCompression = (dictionary) => 
   }
 }
 
-/** Writes the bytes to the codec, flushes it and returns its output. */
+/** Writes the bytes to the codec, and returns its output. */
 function through(codec: Deflate | Inflate, bytes: Uint8Array, bytesMax: number): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const parts: Buffer[] = []
@@ -32,8 +34,7 @@ function through(codec: Deflate | Inflate, bytes: Uint8Array, bytesMax: number):
     }
     codec.on('data', collect)
     codec.once('error', reject)
-    codec.write(bytes)
-    codec.flush(constants.Z_SYNC_FLUSH, () => {
+    codec.write(bytes, () => {
       codec.off('data', collect)
       codec.off('error', reject)
       resolve(Buffer.concat(parts))
