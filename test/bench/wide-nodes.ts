@@ -24,6 +24,8 @@ if (missing) throw new Error(missing)
 await enterHostNetwork()
 const scratch = process.env[marker]
 process.env['HOME'] = scratch
+// Each port forward adds a listener.
+process.setMaxListeners(0)
 const MiB = 2 ** 20
 
 /** The pod is ready when `script` has run. It then serves /tmp on port 80. */

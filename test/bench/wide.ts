@@ -2,6 +2,7 @@
  * `wide [ROW...]` times the control plane's features, each at a small size and at ten times that, in a new cluster for each row. Both
  * sides have three synced replicas of the store and ten nodes without programs. wide-nodes.ts has the rows that need running pods.
  */
+import { publish } from '../../src/cli/local-clusters/publish.js'
 import { createCluster } from '../../src/library/index.js'
 import { peerDirectory, startPeer } from './peer.js'
 import { controlPlaneRows } from './wide/control-plane-rows.js'
@@ -12,9 +13,12 @@ import { chosen, reportRows, timesOf } from './wide/table.js'
 const nodes = 10
 
 async function onTroupe(row): Promise<number[]> {
-  await using cluster = await createCluster({ nodes, runtime: 'sim', fsync: true })
+  await using cluster = await createCluster({ name: `wide-${process.pid}`, nodes, runtime: 'sim', fsync: true })
+  const { withdraw } = await publish(cluster, { name: cluster.name, ephemeral: true, startedAt: Date.now() }, () => process.exit(1))
   const side = await sideOf(cluster)
-  return await timesOf(row, { ...side, cluster }).finally(side.close)
+  return await timesOf(row, { ...side, cluster })
+    .finally(side.close)
+    .finally(withdraw)
 }
 
 async function onUpstream(row): Promise<number[]> {

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { get } from 'node:https'
 import { createInterface } from 'node:readline'
+import { setTimeout as pause } from 'node:timers/promises'
 import { run } from '../../support/kubectl.js'
 import { accessOf, ask } from '../client.js'
 import { connectHttp2 } from '../client-http2.js'
@@ -46,6 +47,12 @@ export async function sideOf({ kubeconfig, kubeconfigPath }) {
     await Promise.all([work(), all.promise]).finally(end)
   }
 
+  /** Resolves when the writes of earlier work, such as its Events, have ended. Heartbeats go on. */
+  async function quiet(): Promise<void> {
+    const revision = async () => Number((await request('GET', '/api/v1/namespaces?limit=1')).metadata.resourceVersion)
+    for (let before = 0, now = await revision(); now - before > 2; [before, now] = [now, await revision()]) await pause(200)
+  }
+
   const inParallel = (count: number, send: (i: number) => Promise<unknown>) =>
     Promise.all(
       range(writers).map(async (first) => {
@@ -60,5 +67,5 @@ export async function sideOf({ kubeconfig, kubeconfigPath }) {
   }
 
   const createAll = (path: string, count: number, make: (i: number) => object) => inParallel(count, (i) => request('POST', path, make(i)))
-  return { kubeconfigPath, connection, request, watch, until, inParallel, createAll, kubectl, close: () => connection.close() }
+  return { kubeconfigPath, connection, request, watch, until, quiet, inParallel, createAll, kubectl, close: () => connection.close() }
 }

@@ -12,6 +12,7 @@ export async function timesOf({ name, size, prepare }, side): Promise<number[]> 
     const create = () => side.request('POST', '/api/v1/namespaces', { metadata: { name: namespace } })
     await side.until(`/api/v1/namespaces/${namespace}/serviceaccounts`, 1, () => true, create)
     const work = await prepare(side, size * factor, namespace)
+    await side.quiet()
     const startedAt = performance.now()
     await work()
     times.push(performance.now() - startedAt)
