@@ -78,7 +78,12 @@ const stops = [
   ),
 ]
 try {
-  await using cluster = await createCluster({ nodes: 1, addons: 'ingress', addonOptions: { ingress: { httpPort: 0, httpsPort: 0 } } })
+  await using cluster = await createCluster({
+    nodes: 1,
+    runtime: 'process',
+    addons: 'ingress',
+    addonOptions: { ingress: { httpPort: 0, httpsPort: 0 } },
+  })
   await cluster.apply([
     object('v1', 'Service', 'app', { spec: { type: 'ExternalName', externalName: '127.0.0.1' } }),
     ingress('app', { defaultBackend: backend('app', { number: backendPort }) }),
