@@ -1,6 +1,6 @@
 /**
- * The library reference is generated from the types of the package's entry points, below each page's hand-written introduction and
- * example. UPDATE=1 rewrites it.
+ * The site generates the library reference from the types of the package's entry points, below each page's hand-written introduction and
+ * example. UPDATE=1 rewrites the index of the pages.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,12 +16,11 @@ const introductions = new Map(pages.map((page) => [page, readFileSync(join(folde
 const generated = new Map(pages.map((page) => [page.file, markdownOfPage(page, introductions.get(page))]))
 const sectionOf = (file: string, title: string): string => generated.get(file).split(`## ${title}\n`)[1].split('\n#')[0]
 
-t.test('the pages match the types', async (t) => {
-  for (const [file, expected] of [...generated, ['../library.md', markdownOfIndex(introductions)]]) {
-    const path = join(folder, file)
-    if (process.env['UPDATE']) writeFileSync(path, expected)
-    t.ok(readFileSync(path, 'utf8') === expected, `${file} is current; run with UPDATE=1 to regenerate it`)
-  }
+t.test('the index matches the pages, and no page has generated text', async (t) => {
+  const [index, expected] = [join(folder, '../library.md'), markdownOfIndex(introductions)]
+  if (process.env['UPDATE']) writeFileSync(index, expected)
+  t.equal(readFileSync(index, 'utf8'), expected, 'run with UPDATE=1 to regenerate it')
+  for (const { file } of pages) t.ok(readFileSync(join(folder, file), 'utf8').endsWith(`\n${marker}\n`), file)
   t.same(readdirSync(folder).sort(), [...generated.keys()].sort(), 'there is no other page')
 })
 
@@ -32,14 +31,17 @@ t.test('each page starts with an example, and is short', async (t) => {
   }
 })
 
-t.test('every type that a page names is defined once', async (t) => {
+t.test('every type that the manual names is defined once', async (t) => {
   const anchors = [...generated].flatMap(([file, text]) =>
     [...text.matchAll(/^#+ (.*)$/gm)].map(([, title]) => `${file}#${anchorOf(title)}`),
   )
   const links = [...generated].flatMap(([file, text]) =>
     [...text.matchAll(/`\]\(([\w.-]*)(#[\w-]+)\)/g)].map(([, target, anchor]) => (target || file) + anchor),
   )
-  const broken = [...new Set(links)].filter((link) => anchors.filter((anchor) => anchor === link).length !== 1)
+  const fromManual = readdirSync(join(root, 'docs'), { recursive: true })
+    .filter((file) => file.endsWith('.md'))
+    .flatMap((file) => readFileSync(join(root, 'docs', file), 'utf8').match(/(?<=library\/)[\w-]+\.md#[\w-]+/g) ?? [])
+  const broken = [...new Set([...links, ...fromManual])].filter((link) => anchors.filter((anchor) => anchor === link).length !== 1)
   t.same(broken, [])
   const listed = pages.flatMap(mainTypesOn)
   t.equal(new Set(listed).size, listed.length, 'pages.ts lists no type twice')

@@ -8,6 +8,7 @@ import { extname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
 import { openPage, withoutChromium } from '../support/dashboard.js'
+import { questions } from './questions.js'
 
 const root = resolve(import.meta.dirname, '../../..')
 const base = '/team/manual/'
@@ -36,6 +37,21 @@ async function serve(t, dir: string) {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close().closeAllConnections())
   return { url: `http://127.0.0.1:${server.address().port}${base}`, missing }
+}
+
+/** The search box must be open. */
+async function missedQuestions(page): Promise<string[]> {
+  const results = page.locator('.VPLocalSearchBox a.result')
+  const missed: string[] = []
+  for (const [question, answers] of Object.entries(questions)) {
+    await page.getByRole('searchbox').fill('')
+    await results.first().waitFor({ state: 'detached' })
+    await page.getByRole('searchbox').fill(question)
+    await results.first().waitFor()
+    const links = await results.evaluateAll((all) => all.slice(0, 3).map((link) => link.getAttribute('href')))
+    if (!links.some((link) => answers.some((answer) => link.includes(`/docs/${answer}.html`)))) missed.push(`${question} (${links})`)
+  }
+  return missed
 }
 
 t.test('a broken link, a broken anchor and an image from another host each fail the build', async (t) => {
@@ -84,6 +100,9 @@ t.test('the site of the manual works in Chromium', { skip: withoutChromium }, as
     const found = page.locator(`.VPLocalSearchBox li:nth-child(-n + 3) a.result[href$="${section}"]`)
     await t.resolves(found.waitFor({ timeout: 30_000 }), `"${question}" finds its guide among the first three`)
   }
+  const missed = await missedQuestions(page)
+  t.comment(`${missed.length} missed`)
+  t.ok(missed.length <= 2, `at least 18 of 20 questions find their page among the first three. Missed: ${missed.join('; ')}`)
   await page.getByRole('searchbox').fill('ClusterClock')
   await page.locator('.VPLocalSearchBox a.result[href$="#clusterclock"]').click()
   await heading(/^ClusterClock/)

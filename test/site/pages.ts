@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { posix } from 'node:path'
 import { marked } from 'marked'
+import { withGeneratedParts } from './generated.js'
 
 const { basename, dirname, extname, join } = posix
 const isImage = (path: string): boolean => /\.(png|jpe?g|gif|svg)$/.test(path)
@@ -63,7 +64,7 @@ export function collectFiles(): Map<string, string | Buffer> {
     const readme = join(path, 'README.md')
     if (isImage(path)) files.set(path, readFileSync(path))
     else if (isFolder(path)) addPage(readme, existsSync(readme) ? readFileSync(readme, 'utf8') : listingOf(path))
-    else if (path.endsWith('.md')) addPage(path, readFileSync(path, 'utf8'))
+    else if (path.endsWith('.md')) addPage(path, withGeneratedParts(path, readFileSync(path, 'utf8')))
     else files.set(pageOf(path), sourcePageOf(path))
   }
   return files

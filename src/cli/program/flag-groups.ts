@@ -1,4 +1,4 @@
-/** The headings under which a command with many flags lists them, in `--help` and in docs/reference/cli.md. */
+/** The headings under which a command with many flags lists them, in `--help` and in the site's command reference. */
 import { type Command, Help, type HelpConfiguration } from 'commander'
 import { pathOf, withDescendants } from './command-path.js'
 

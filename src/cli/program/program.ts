@@ -1,4 +1,4 @@
-/** The command tree. It supplies both `--help` and the command tables of docs/reference/cli.md. */
+/** The command tree. It supplies both `--help` and the site's command reference. */
 
 import { Command } from 'commander'
 import { troupeVersion } from '../../base/version.js'

@@ -5,10 +5,8 @@ import type { Member } from './definitions.js'
 import { type Page, pages } from './pages.js'
 import type { TypeText } from './type-text.js'
 
-const conventions = `Each page starts with an example, and the rest is generated from the package's types. A name that ends in \`?\` is optional. Each type lists
-its inherited fields too, and \`readonly\` is left out. You can import every type that has a section. Other objects are shown as
-\`{ a, b? }\`, with their fields below them or in the base type. A type without a link is a type parameter, or belongs to JavaScript, Node or
-the Kubernetes API.
+const conventions = `Each page has an example. The types are in the package's declarations, where your editor shows them, and on the
+[manual's site](../README.md), below each example. There, a name that ends in \`?\` is optional, and you can import every type that has a section.
 
 Errors have [stable codes](errors.md). If you are new to the library, start with the [guide](../guides/embed.md).`
 
@@ -92,8 +90,8 @@ function valueSection(listed: readonly Value[], page: Page): string[] {
 
 const headingOf = ({ name }: NamedType): string => (/(Options|Query|Input|Arguments)$/.test(name) ? 'Options' : 'Results and other types')
 
-/** Separates a page's hand-written introduction and example from the rest. */
-export const marker = "<!-- The rest of this page is generated from the package's types by test/docs/library.test.ts. -->"
+/** Follows a page's hand-written introduction and example. The site replaces it. */
+export const marker = "The package's declarations have the types. The [manual's site](../../README.md) lists them here."
 
 export function markdownOfPage(page: Page, introduction: string): string {
   const main = mainTypesOn(page)
@@ -104,13 +102,7 @@ export function markdownOfPage(page: Page, introduction: string): string {
     const listed = others.filter((type) => headingOf(type) === heading)
     return listed.length > 0 ? [`## ${heading}`, ...listed.flatMap((type) => typeSection(type, '###'))] : []
   })
-  const blocks = [
-    introduction,
-    marker,
-    ...valueSection(valuesOn(page), page),
-    ...main.flatMap((type) => typeSection(type, '##')),
-    ...sections,
-  ]
+  const blocks = [introduction, ...valueSection(valuesOn(page), page), ...main.flatMap((type) => typeSection(type, '##')), ...sections]
   return `${blocks.filter(Boolean).join('\n\n')}\n`
 }
 
