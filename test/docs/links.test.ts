@@ -2,21 +2,29 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import t from 'tap'
 import { anchorOf } from '../../src/study/site/anchors.js'
+import { commandReference, marker } from './command-reference.js'
 
 const root = resolve(import.meta.dirname, '../../..')
 const pagesIn = (folder, extension = '.md') =>
   readdirSync(join(root, folder), { recursive: true })
     .filter((file) => file.endsWith(extension))
     .map((file) => join(root, folder, file))
-const readAnchors = (page) => [...readFileSync(page, 'utf8').matchAll(/^#+ (.*)$/gm)].map(([, title]) => anchorOf(title))
+const textOf = (page) => readFileSync(page, 'utf8').replace(marker, commandReference)
+const readAnchors = (page) => [...textOf(page).matchAll(/^#+ (.*)$/gm)].map(([, title]) => anchorOf(title))
 const anchors = new Map()
 const anchorsOf = (page) => anchors.get(page) ?? anchors.set(page, readAnchors(page)).get(page)
-const links = [join(root, 'README.md'), ...pagesIn('docs'), ...pagesIn('src'), ...pagesIn('test', 'README.md')].flatMap((page) =>
+const links = [
+  join(root, 'README.md'),
+  ...pagesIn('docs'),
+  ...pagesIn('src'),
+  ...pagesIn('test', 'README.md'),
+  ...pagesIn('test/bench', 'methods.md'),
+].flatMap((page) =>
   [...readFileSync(page, 'utf8').matchAll(/\]\(([\w./-]*)(?:#([\w-]+))?\)/g)].map(([, path, anchor]) => ({
     page,
     target: path ? resolve(dirname(page), path) : page,
-    // An anchor in a source file is a line number, which code-links.test.ts checks.
-    anchor: path.endsWith('.ts') ? undefined : anchor,
+    // An anchor in a source file is a line number, which code-links.test.ts checks. library.test.ts checks those of the library's types.
+    anchor: /\.ts$|\blibrary\/[\w-]+\.md$/.test(path) ? undefined : anchor,
   })),
 )
 
@@ -38,6 +46,14 @@ t.strictSame(
     .filter((page) => !links.some((link) => link.page === index && link.target === page)),
   [],
   'the index is complete',
+)
+t.strictSame(
+  readFileSync(join(root, 'docs/llms.txt'), 'utf8')
+    .match(/(?<=\()guides\/[^)]+/g)
+    .map((page) => join(root, 'docs', page))
+    .sort(),
+  pagesIn('docs/guides').sort(),
+  'the index for coding agents has every guide',
 )
 /** Matches `docs/PAGE.md`, `docs/PAGE.md#anchor` and `"Title" in docs/PAGE.md`. */
 const reference = /(?:"(?<title>[^"\n]+)" in )?(?<![\w/])(?<page>docs\/[\w/-]+\.md)(?:#(?<anchor>[\w-]+))?/g

@@ -1,5 +1,4 @@
 /** The README's examples, run as typed. */
-import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { docExamples } from '../support/doc-examples.js'
 import { noKubectl } from '../support/kubectl.js'
@@ -14,7 +13,7 @@ for (const runtime of ['oci,sim', 'process', 'sim'])
     // A ready container may not have printed yet. A person is slower to type the next command than a script is.
     const printed = 'until [ $(kubectl logs -l app=web --tail=1 | wc -l) = 3 ]; do sleep 0.1; done'
     t.match(
-      (await sh(block('First steps', 'sh').replace('kubectl logs', `${printed}\n$&`))).stdout,
+      (await sh(block('Kill an actor', 'sh').replace('kubectl logs', `${printed}\n$&`))).stdout,
       /successfully rolled out\n(hello|shell of web-.* started)\n[\s\S]*store-1 .*killed/,
     )
   })
@@ -30,14 +29,17 @@ for (const [use, exitCode] of Object.entries({
   'Chaos testing': 6,
   "Troupe's own actors": 0,
   'Finding bugs in an operator': 6,
-  'Studying concurrency': 6,
+  'Take a lesson in concurrency': 6,
 }))
   t.test(`"${use}" prints what the README shows`, { timeout }, async (t) => {
     const { block, sh } = docExamples(t, 'README.md')
     t.match((await sh(block(use, 'sh'), exitCode)).stdout, patternOf(block(use, 'text')))
   })
 
-t.test('"A cluster in a test" prints what the README says', async (t) => {
-  const [, command, shown] = /`(node .*?)` prints `(.*?)`/.exec(readFileSync(new URL('../../../README.md', import.meta.url), 'utf8'))
-  t.equal((await docExamples(t, 'README.md').sh(command)).stdout, `${shown}\n`)
+t.test('a seed replays its run of the test, and the seeds differ', { timeout }, async (t) => {
+  const { block, sh } = docExamples(t, 'README.md')
+  const lines = (await sh(block('Replay a test from a seed', 'sh'))).stdout.trimEnd().split('\n')
+  t.match(lines[2], /^seed 3: ready on node-\d at /)
+  t.same(lines.slice(5), [lines[2]])
+  t.equal(new Set(lines.map((line) => line.split(': ')[1])).size, 5)
 })

@@ -10,7 +10,7 @@ const skip = noOracle || noReference
 if (!skip) await enterOwnNetwork()
 t.setTimeout(300_000)
 
-/** By area: the least number of items to compare, and the names of those that differ. docs/results.md lists them. */
+/** By area: the least number of items to compare, and the names of those that differ. test/bench/methods.md lists them. */
 const expected = {
   discovery: [130],
   openApi: [2_500, /admissionregistration\.v1\.(MutatingWebhook|(Named)?RuleWithOperations)$/],

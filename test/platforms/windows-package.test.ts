@@ -21,7 +21,7 @@ const sharingTest = (runner: string, entry: string) => `import { appendFileSync 
   })`
 
 const files = {
-  'readme.mjs': codeBlocks('README.md').find(({ text }) => text.includes('await createCluster(')).text,
+  'pod.mjs': codeBlocks('docs/reference/library/cluster.md').find(({ text }) => text.includes('await createCluster(')).text,
   'vitest.config.mjs': "export default { test: { globalSetup: 'troupe/pool', fileParallelism: false, testTimeout: 120_000 } }",
   'shared-1.test.mjs': sharingTest('vitest', 'vitest'),
   'shared-2.test.mjs': sharingTest('vitest', 'vitest'),
@@ -50,12 +50,12 @@ for (const version of windowsNodes)
     const leftovers = () => evaluate("fs.readdirSync(os.tmpdir()).filter((name) => name.startsWith('troupe-'))")
     t.same(await evaluate('[process.platform, process.versions.node]'), ['win32', version])
 
-    await t.test("the README's example runs, and a second run builds on the code that the first cached", settings, async (t) => {
+    await t.test("the manual's example runs, and a second run builds on the code that the first cached", settings, async (t) => {
       const cache = "path.join(os.homedir(), '.cache/troupe/code')"
       const cachedRuns = `fs.readdirSync(${cache}).map((name) => parseInt(fs.readFileSync(path.join(${cache}, name), 'latin1')))`
       const runs = []
       for (const _ of [1, 2]) {
-        t.equal(await node('readme.mjs'), 'web is Running on node-1\n')
+        t.equal(await node('pod.mjs'), 'node-1\n')
         runs.push(Math.max(0, ...(await evaluate(cachedRuns))))
       }
       t.ok(runs[0] > 0 && runs[1] > runs[0], `cached runs: ${runs}`)

@@ -1,5 +1,5 @@
 /**
- * Scores `troupe why` and the check of manifests on seeded changes to one field of working applications. docs/results.md has the method.
+ * Scores `troupe why` and the check of manifests on seeded changes to one field of working applications. test/bench/methods.md has the method.
  * Run it as root, in the checkout's root. It needs Go 1.27, docker-registry and the tools of the oci runtime.
  *
  *   node dist/test/bench/broken-fields/main.js --results FOLDER [--seed 1] [--count 40] [--harmless-share 1] [--steps STEP,...]

@@ -1,6 +1,6 @@
 /**
  * Replays the requests recorded from kube-apiserver 1.26. The responses must match exactly, apart from known changes in 1.36.
- * docs/results.md lists those, and UPDATE=1 regenerates it.
+ * test/bench/methods.md lists those, and UPDATE=1 regenerates it.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -11,7 +11,7 @@ import { type Row, replay } from './golden/replay.js'
 import { report } from './golden/report.js'
 
 t.setTimeout(180_000)
-const page = resolve(import.meta.dirname, '../../../../docs/results.md')
+const page = resolve(import.meta.dirname, '../../../../test/bench/methods.md')
 
 t.test('responses match the recorded ones', { skip: noReference, timeout: 180_000 }, async (t) => {
   const rows = referenceLines<Row>('golden-1.26', 'answers.ndjson')

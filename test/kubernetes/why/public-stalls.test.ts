@@ -1,5 +1,5 @@
 /**
- * The first twenty of the publicly described stalls that docs/results.md lists with their sources. A stall is a situation in which an
+ * The first twenty of the publicly described stalls that test/bench/methods.md lists with their sources. A stall is a situation in which an
  * object makes no progress, and `why` must name its cause. stalls.ts defines the format of the cases. The manifests are our own.
  */
 import t from 'tap'

@@ -1,5 +1,5 @@
 /**
- * Numbers 21 to 30 of the publicly described stalls that docs/results.md lists with their sources, on two nodes. A stall is a situation in
+ * Numbers 21 to 30 of the publicly described stalls that test/bench/methods.md lists with their sources, on two nodes. A stall is a situation in
  * which an object makes no progress, and `why` must name its cause. stalls.ts defines the format of the cases. The manifests are our own.
  */
 import t from 'tap'

@@ -1,4 +1,4 @@
-/** Renders the table of recorded responses in docs/results.md. */
+/** Renders the table of recorded responses in test/bench/methods.md. */
 import type { Verdict } from './judge.js'
 
 const groups = ['Identical', 'Adjusted', 'Unchecked', 'Wrong']
