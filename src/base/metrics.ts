@@ -34,7 +34,10 @@ export interface Metrics {
   total(name: string, help: string): Pick<Gauge, 'set'>
   /** Calls `collect` before each snapshot, to set values that need no counting. It replaces an earlier function with the same key. */
   onCollect(key: string, collect: () => void): void
-  /** Removes every series that has all the labels of one of these sets, which have the same names. What series() has returned for it must not be used again. */
+  /**
+   * Removes every series that has all the labels of one of these sets. The sets must have the same label names. What series() has returned
+   * for a removed series must not be used again.
+   */
   forget(labelSets: readonly Labels[]): void
   snapshot(): MetricsSnapshot
   /** Renders all metrics in Prometheus text exposition format 0.0.4. */

@@ -13,7 +13,7 @@ import { note, type PrintFlags, printReport, reportFileBlock } from './report-ou
 interface HuntOutputOptions {
   /** The plans are written beside it. A replay has none, so that the files of the hunt that it came from stay. */
   readonly resultFile: string | undefined
-  /** `isSaved` is true for the reports that go into files. */
+  /** `isSaved` is true for the reports that go into files, as the JSON usually does. */
   replayCommand(planFile: string, result: HuntResult, isSaved: boolean): string
 }
 
@@ -39,7 +39,7 @@ export class HuntOutput {
   }
 
   print(result: HuntResult, flags: PrintFlags & { readonly quiet?: boolean }, htmlFile: string | undefined): void {
-    printReport(this.#reportOf(result, false), result, flags, [reportFileBlock(htmlFile)])
+    printReport(this.#reportOf(result, flags.json === true), result, flags, [reportFileBlock(htmlFile)])
     if (flags.json && htmlFile && !flags.quiet) note(`Report: ${htmlFile}`)
   }
 

@@ -1,5 +1,6 @@
 /** The text of a hunt's report, and its replay command. No cluster runs here. */
 import t from 'tap'
+import { HuntOutput } from '../../../src/cli/hunt-output.js'
 import { replayCommand } from '../../../src/cli/hunt-replay.js'
 import { textOf } from '../../../src/faults/verdicts/report/text.js'
 import { huntReport, plansOf } from '../../../src/finders/hunt/report/report.js'
@@ -74,4 +75,13 @@ t.test('the replay command keeps the flags that describe the operator, and no cr
   const secret = { check: 'PASSWORD=correct-horse ./list', set: ['seed=battery-staple'] }
   t.match(replayCommand(secret, [], 'p.yaml', false), "--check 'PASSWORD=<secret> ./list' --set seed=battery-staple --plan")
   t.notMatch(replayCommand(secret, [], 'p.yaml', true), /horse|staple/)
+})
+
+t.test('the JSON may be uploaded, so its replay command is that of a saved report', async (t) => {
+  const flags = { set: ['seed=battery-staple'] }
+  const output = new HuntOutput({ resultFile: 'result.json', replayCommand: (file, _, isSaved) => replayCommand(flags, [], file, isSaved) })
+  const writes = t.capture(process.stdout, 'write', () => true)
+  output.print({ ...empty, outcome: 'failed', findings: [finding] }, { json: true }, undefined)
+  writes.restore()
+  t.match(writes.args()[0][0], /--set \S*seed=<secret>/)
 })

@@ -1,6 +1,6 @@
 /**
- * The report of any bug finder. Each turns its result into a Report, from which text.ts, html.ts, junit.ts and json.ts write. All texts are plain and
- * may quote the user's input: the writers escape them.
+ * The report of any bug finder. Each turns its result into a Report, from which text.ts, html.ts, junit.ts and json.ts write. All texts
+ * are plain and may quote the user's input: the writers escape them.
  */
 import type { Outcome } from '../../../base/obligations.js'
 import type { TestCase } from './junit-suite.js'
