@@ -94,7 +94,7 @@ export const storeActor: Behaviour<StoreProtocol, StoreReplicaConfig, StorePorts
         },
       },
       casts: {
-        raft: (cast, { from }) => replica.receive(from.name, cast.messages as readonly PeerMessage[], cast),
+        raft: ({ messages, stamp }, { from }) => replica.receive(from.name, messages as readonly PeerMessage[], stamp),
       },
       streams: {
         watch: (params, stream, { from }) => service.watch(params, stream, from.name),

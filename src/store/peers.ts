@@ -6,7 +6,7 @@ import { defined } from '../base/assert.js'
 import type { ActorRef, Context } from '../kernel/context.js'
 import { bounds } from './bounds.js'
 import { type PeerMessage, peerMessageBytes } from './peer-message.js'
-import type { SenderState, StoreProtocol } from './protocol.js'
+import type { Stamp, StoreProtocol } from './protocol.js'
 import { ordinalOf } from './repair/member-id.js'
 
 export interface ReplicaId {
@@ -20,7 +20,7 @@ export interface Peers {
   /** Queues a message for a member id or an ordinal. Messages to unknown peers are dropped. */
   send(to: number, message: PeerMessage): void
   /** Sends the queued messages. */
-  flush(stateFor?: (ordinal: number) => SenderState): void
+  flush(stampFor?: (ordinal: number) => Stamp): void
   /** Returns the ordinal of the named actor, or undefined if it is not a replica. */
   idOf(name: string): number | undefined
   ref(member: number): ActorRef<StoreProtocol> | undefined
@@ -60,13 +60,14 @@ export function createPeers(
       if (queue) queue.push(message)
       else queues.set(ordinal, [message])
     },
-    flush(stateFor) {
+    flush(stampFor) {
       if (queues.size === 0) return
       const sending = queues
       queues = new Map()
       for (const [to, messages] of sending) {
         const ref = defined(refs.get(to), 'messages are queued for peers only')
-        for (const part of splitForCasts(messages)) ref.cast('raft', { messages: part, ...stateFor?.(to) })
+        for (const part of splitForCasts(messages))
+          ref.cast('raft', stampFor ? { messages: part, stamp: stampFor(to) } : { messages: part })
       }
     },
     idOf: (name) => ids.get(name),

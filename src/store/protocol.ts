@@ -218,13 +218,6 @@ export interface ReplicaStatus {
 /** The sender's tick count, the last one that it got from the receiver, and its commit index if it is the leader (stall-detector.ts). */
 export type Stamp = readonly [tick: number, echo: number, commit?: number]
 
-/** What a cast between replicas says about its sender. */
-export interface SenderState {
-  readonly stamp?: Stamp
-  /** A watch, a write or a read waits for the sender (commit-notices.ts). */
-  readonly hasClients?: boolean
-}
-
 /** A replica's role and leader after a change of either. */
 export interface RoleChange extends Pick<ReplicaStatus, 'role' | 'term' | 'leader'> {
   readonly at: number
@@ -367,7 +360,7 @@ export interface StoreProtocol extends Protocol {
   }
   casts: {
     /** A batch of PeerMessages (peer-message.ts). */
-    raft: { readonly messages: readonly unknown[] } & SenderState
+    raft: { readonly messages: readonly unknown[]; readonly stamp?: Stamp }
   }
   streams: {
     watch: { params: WatchParams; down: WatchItem; up: never }

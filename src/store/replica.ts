@@ -22,7 +22,6 @@ import { Applied } from './applied.js'
 import { createApplier } from './applier.js'
 import type { Outcome } from './apply.js'
 import type { Command } from './command.js'
-import { CommitNotices } from './commit-notices.js'
 import type { ReplicaSettings } from './config.js'
 import type { Disk } from './disk.js'
 import { DurableLog } from './durable-log.js'
@@ -37,7 +36,7 @@ import { createPeerInbox, type PeerInbox } from './peer-inbox.js'
 import type { PeerMessage } from './peer-message.js'
 import { createPeers, type Peers } from './peers.js'
 import { createProposals, type Proposals } from './proposals.js'
-import type { RaftDetails, ReplicaStatus, SenderState } from './protocol.js'
+import type { RaftDetails, ReplicaStatus, Stamp } from './protocol.js'
 import type { ConfigChange } from './raft/membership.js'
 import { createRaftNode, type RaftNode, type RaftStatus } from './raft/node.js'
 import type { Ready } from './raft/ready.js'
@@ -86,7 +85,6 @@ export class Replica {
   readonly #node: RaftNode
   readonly #instruments: Instruments
   readonly #peers: Peers
-  readonly #notices: CommitNotices
   readonly #proposals: Proposals
   readonly #forwarding: Forwarding
   readonly #reads: Reads
@@ -152,7 +150,6 @@ export class Replica {
     this.#snapshotsSent = createSentSnapshots(monotonic, (to, ok) => this.#node.reportSnapshot(to, ok))
     this.#keeper = createLogKeeper({ settings, applied: this.#applied, storage, writer, wal })
     this.#peers = createPeers(context, settings, { started: () => this.#peerStarted(), ended: (peer) => this.#peerEnded(peer) })
-    this.#notices = new CommitNotices(this.#peers)
     this.#proposals = createProposals({ replica: id, life, monotonic, noLeaderMs, lostMs: electionTicks * tickMs, unknownMs })
     this.#forwarding = createForwarding({ id: member, life, node: this.#node, peers: this.#peers, slabs })
     this.#reads = createReads({ prefix: `${id}.${life}.`, monotonic, lostMs: electionTicks * tickMs, noLeaderMs })
@@ -309,11 +306,10 @@ export class Replica {
   }
 
   /** Handles messages from the named actor. They are ignored unless it is a replica. */
-  receive(from: string, messages: readonly PeerMessage[], { stamp, hasClients = false }: SenderState): void {
+  receive(from: string, messages: readonly PeerMessage[], stamp?: Stamp): void {
     const sender = this.#peers.idOf(from)
     if (sender === undefined) return
     if (stamp) this.#stall.receive(sender, stamp)
-    this.#notices.setHasClients(sender, hasClients)
     for (const message of messages) this.#inbox(sender, message)
     this.#scheduleRound()
   }
@@ -354,7 +350,6 @@ export class Replica {
   }
 
   #tick(): void {
-    this.#notices.tick()
     this.#node.tick()
     this.#stall.tick()
     this.#guard.tick()
@@ -409,7 +404,7 @@ export class Replica {
     for (const message of messages) {
       if (message.type === 'snapshot') this.#snapshotsSent.sent(message.to, message.snapshot.index)
       if (message.type === 'vote' || message.type === 'preVote') this.#guard.pass(message, () => this.#peers.send(message.to, message))
-      else this.#notices.send(message)
+      else this.#peers.send(message.to, message)
     }
   }
 
@@ -444,14 +439,10 @@ export class Replica {
     while (this.#node.hasReady()) this.#handleReady(this.#node.ready())
     this.#forwarding.flush()
     this.#ticker.flush()
-    this.#peers.flush((peer) => ({ stamp: this.#stall.stampFor(peer), hasClients: this.#hasClients }))
+    this.#peers.flush((peer) => this.#stall.stampFor(peer))
     if (this.keyspace.revision !== before) this.watches.changed()
     this.#reportToProbe([])
     this.#keeper.snapshotIfDue(this.#snapshots)
-  }
-
-  get #hasClients(): boolean {
-    return this.watches.watchers > 0 || this.#reads.isPending || this.#proposals.pending > 0
   }
 
   /** Reports the current state to the probe, if there is one. `entries` were just appended to the log. */

@@ -141,7 +141,7 @@ export const storeMutants = {
   'watch-stays-on-stalled-replica': {
     about: 'a watch stays on a replica that hears the leader but does not keep up with it',
     patches: [
-      { file: 'src/store/replica.ts', find: 'this.isStalled && this.watches.watchers > 0', replace: 'false' },
+      { file: 'src/store/replica.ts', find: 'this.watches.watchers > 0', replace: 'false' },
       { file: 'src/store/replica-selector.ts', find: '$detector.abandonStreams()', replace: 'undefined' },
     ],
   },
