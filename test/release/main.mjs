@@ -1,10 +1,11 @@
 /**
  * `npm run release -- X.Y.Z PATH/e2e.test [OPTIONS]` sets the version, runs every check, packs the tarball and tags the commit. It pushes and
  * publishes nothing. The arguments after the version go to `npm run conformance`. It exits with 1 if a step fails, and with 2 if it cannot
- * start. After a failure, commit the fix, discard any change to docs/results.md, and run it again with the same version.
+ * start. After a failure, commit the fix, discard any change to docs/results.md, and run it again with the same version. The long steps and
+ * the test files that have passed are not repeated. They are listed in .git/release-X.Y.Z/.
  */
 import { spawnSync } from 'node:child_process'
-import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import semver from 'semver'
@@ -82,13 +83,28 @@ function packAndTry(scratch) {
   copyFileSync(join(scratch, tarball), join('dist', tarball))
 }
 
+/** Wraps a step that takes too long to be repeated after each fix. `log` gets a line with the commit on which it passed. */
+const untilPassed = (log, step) => (title) => {
+  const prefix = `${title}: passed on `
+  const lines = readFileSync(log, { encoding: 'utf8', flag: 'a+' }).split('\n')
+  const earlier = lines.find((line) => line.startsWith(prefix))
+  if (earlier) return console.error(earlier)
+  step()
+  appendFileSync(log, `${prefix}${git('rev-parse', '--short', 'HEAD')}\n`)
+}
+
 function release(scratch) {
+  const progress = resolve(git('rev-parse', '--git-path', `release-${version}`))
+  mkdirSync(progress, { recursive: true })
+  const passedSteps = join(progress, 'steps')
+  const runSuites = (...suites) => run(['.ci/run', '--full', `--resume=${join(progress, 'tests.tsv')}`, ...suites], { env: strict })
   const steps = {
     'Set the version': setVersion,
+    'Run the default suites': untilPassed(passedSteps, () => runSuites()),
+    'Run the other suites': untilPassed(passedSteps, () => runSuites('mutants', 'stock-linux', 'windows')),
+    'Run the conformance suite': untilPassed(passedSteps, runConformance),
+    // The remaining steps always run, so that they check the commit that is tagged.
     'Run the gate': () => run(['.ci/run'], { env: strict }),
-    'Run the default suites': () => run(['.ci/run', '--full'], { env: strict }),
-    'Run the other suites': () => run(['.ci/run', '--full', 'mutants', 'stock-linux', 'windows'], { env: strict }),
-    'Run the conformance suite': runConformance,
     'Build the site': () => run(['npm', 'run', 'site']),
     "Pack, and run the README's examples without root": () => packAndTry(scratch),
     'Tag the commit': () => {
@@ -98,7 +114,7 @@ function release(scratch) {
   }
   for (const [title, step] of Object.entries(steps)) {
     console.error(`\n==> ${title}`)
-    step()
+    step(title)
   }
 }
 

@@ -29,7 +29,7 @@ const files = {
   'docs/results.md': '',
   '.gitignore': 'dist\nnode_modules\n',
   '.npmrc': 'audit=false\nupdate-notifier=false\n',
-  '.ci/run': '#!/bin/sh\nexec ./step ci "$@"\n',
+  '.ci/run': '#!/bin/sh\nexec ./step ci $(echo "$@" | sed "s|=/.*/.git/|=|")\n',
   step,
   'readme.cjs': readmeTest,
   'e2e.test': '',
@@ -62,26 +62,30 @@ function createRepository(t) {
   return { cwd, git, release, read: (name) => readFileSync(join(cwd, name), 'utf8') }
 }
 
-const allSteps = [
-  'ci',
-  'ci --full',
-  'ci --full mutants stock-linux windows',
-  'conformance e2e.test --parallel 2',
-  'site',
-  'examples on 0.10.0',
-]
+const resume = '--resume=release-0.10.0/tests.tsv'
+const longSteps = [`ci --full ${resume}`, `ci --full ${resume} mutants stock-linux windows`, 'conformance e2e.test --parallel 2']
+const finalSteps = ['ci', 'site', 'examples on 0.10.0']
 const args = ['0.10.0', 'e2e.test', '--parallel', '2']
 
-t.test('a failed check stops the release without a tag, and a later run finishes it without publishing', async (t) => {
+t.test('a failed check stops the release without a tag, and a later run continues there and publishes nothing', async (t) => {
   const { cwd, git, release, read } = createRepository(t)
-  for (const [index, failing] of [...allSteps.slice(0, -1), 'examples'].entries()) {
+  const [defaultSuites, otherSuites, conformance] = longSteps
+  const attempts = [
+    [defaultSuites, [defaultSuites]],
+    [otherSuites, [defaultSuites, otherSuites]],
+    [conformance, [otherSuites, conformance]],
+    ['ci', [conformance, 'ci']],
+    ['site', ['ci', 'site']],
+    ['examples', finalSteps],
+  ]
+  for (const [failing, expected] of attempts) {
     const { status, stdout, steps } = release(args, failing)
-    t.same({ status, stdout, steps, tags: git('tag') }, { status: 1, stdout: '', steps: allSteps.slice(0, index + 1), tags: '' }, failing)
+    t.same({ status, stdout, steps, tags: git('tag') }, { status: 1, stdout: '', steps: expected, tags: '' }, failing)
     git('checkout', '--quiet', '.')
   }
   const { status, stdout, stderr, steps } = release(args)
   t.equal(status, 0, stderr)
-  t.same(steps, allSteps)
+  t.same(steps, finalSteps)
   t.match(stdout, /^git push origin main v0\.10\.0\nnpm publish .*troupe-0\.10\.0\.tgz\n$/)
   t.ok(existsSync(join(cwd, 'dist/troupe-0.10.0.tgz')))
   t.equal(git('describe', '--dirty'), 'v0.10.0')

@@ -11,7 +11,8 @@ import { until } from '../support/until.js'
 
 const copied = [
   ...['src', 'actors', 'docs/study', 'build.mjs', 'package.json', 'package-lock.json', 'tsconfig.json'],
-  ...['test/build', 'test/run.mjs', 'test/all.ts', 'test/runner', 'test/support/crashes.ts', 'test/kubernetes/api/reference.ts'],
+  ...['test/build', 'test/run.mjs', 'test/all.ts', 'test/runner'],
+  ...['test/support/crashes.ts', 'test/kubernetes/api/reference.ts', 'test/oracle/gitops/missing.ts'],
 ]
 
 /** Returns the text of a test file that passes if the expression `condition` is true. `head` contains its imports. */
