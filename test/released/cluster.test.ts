@@ -1,4 +1,4 @@
-/** The data directories, backups, trace and stand-ins of the commits bb0764e, 511416de and acc79a6f still open. See fixtures/README.md. */
+/** The data directories, backups, trace and stand-ins of earlier releases still open. See fixtures/README.md. */
 import { createHash } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -88,8 +88,8 @@ t.test('the data directory, backup and stand-ins of 0.3.0', async (t) => {
   t.same([response.status, response.headers.get('x-role'), await response.json()], [202, 'leader', { role: 'leader' }])
 })
 
-t.test('the data directory and backup of 0.4.0, whose writes belong to sessions', async (t) => {
-  const { dir, json } = unpack('acc79a6f-cluster')
+async function checkStoreAndBackup(t, archive) {
+  const { dir, json } = unpack(archive)
   const [dataDir, restored] = [join(dir, 'data'), join(dir, 'restored')]
   await stdoutOf('store', 'snapshot', 'restore', join(dir, 'backup.snapshot'), '--data-dir', restored)
   await Promise.all([dataDir, restored].map((one) => checkKeys(t, one, json('keys.json'))))
@@ -111,4 +111,8 @@ t.test('the data directory and backup of 0.4.0, whose writes belong to sessions'
 
   const again = await startCluster(t, { dataDir, port: 0, nodes: 1, runtime: 'sim' })
   t.strictSame(await names(again), [...oldNames, ...added].sort(), 'a log with old and new entries is replayed')
-})
+}
+
+t.test('the data directory and backup of 0.4.0, whose writes belong to sessions', (t) => checkStoreAndBackup(t, 'acc79a6f-cluster'))
+
+t.test('the data directory and backup of 0.5.0, after a restore and resets', (t) => checkStoreAndBackup(t, '93893610-cluster'))

@@ -7,7 +7,7 @@ import t from 'tap'
 import { startCluster } from '../support/cluster.js'
 import { unpack } from './unpack.js'
 
-const { dir } = unpack('acc79a6f-volumes', { dir: process.cwd(), prefix: ['unshare', '--map-root-user', '--map-auto'] })
+const { dir } = unpack(process.env.ARCHIVE, { dir: process.cwd(), prefix: ['unshare', '--map-root-user', '--map-auto'] })
 const pods = `${dir}/data/nodes/node-1/pods`
 const [uid] = readdirSync(pods)
 const namesIn = (path) => readdirSync(`${pods}/${uid}/volumes/${path}`).sort()
@@ -21,7 +21,7 @@ for (const starts of [2, 3])
     const inPod = async (script) => (await cluster.client.exec('pod/app', ['sh', '-c', script])).stdout
     for (const name of ['scratch', 'private', 'claim', 'disk']) t.equal(await inPod(`cat /${name}/file`), `${name}\n`.repeat(starts), name)
     t.equal(await inPod('cat /memory/file /settings/file /password/file /about/file'), 'memory\nredexampleapp')
-    t.equal(await inPod('stat -c %u:%a /private'), '999:700\n', 'a directory that the user cannot write to has moved too')
+    t.equal(await inPod('stat -c %u:%a /private'), '999:700\n', 'a directory that the user cannot write to is kept too')
     const plugins = ['configmap', 'downward-api', 'empty-dir', 'local-volume', 'projected', 'secret']
     t.strictSame(
       namesIn(''),
