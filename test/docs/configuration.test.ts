@@ -1,4 +1,4 @@
-/** The options table of docs/reference/configuration.md is generated from cluster-options.ts. UPDATE=1 rewrites it. */
+/** The list of options in docs/reference/configuration.md is generated from cluster-options.ts. UPDATE=1 rewrites it. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { clusterOptions } from '../../src/cluster/config/cluster-options.js'
@@ -6,7 +6,6 @@ import { entriesOf } from '../../src/cluster/config/option-table.js'
 
 const page = new URL('../../../docs/reference/configuration.md', import.meta.url)
 const source = readFileSync(new URL('../../../src/cluster/config/cluster-options.ts', import.meta.url), 'utf8')
-const header = '| Option and flag | Type | Meaning |\n|---|---|---|\n'
 
 const comments = [...source.matchAll(/^ {2}\/\*\*((?:(?!\*\/).)*)\*\/\n {2}(\w+): option\(/gms)].map(({ 1: text, 2: name, index }) => ({
   name,
@@ -20,21 +19,16 @@ function commentOf(path) {
   return found[0].text
 }
 
-/** Turns a schema's "a string or an array of strings" into "string or string[]". */
-const typeNames = (expected: string): string => expected.replace(/\ban? /g, '').replace('array of strings', 'string[]')
-
-function row({ path, option }) {
-  const meaning = commentOf(path).replace(/docs\/(\w+\/([\w-]+)\.md)/g, '[$2](../$1)')
-  const schema = path[0] === 'container' ? option.inFile : option.inCall
-  const flag = option.flag ? `, \`${option.flag.split(' ')[0]}\`` : ''
-  return `| \`${path.join('.')}\`${flag} | ${typeNames(schema.expected)}${option.inFile ? '' : ' (library only)'} | ${meaning} |\n`
+function item({ path, option }) {
+  const note = option.inFile ? option.flag && `\`${option.flag.split(' ')[0]}\`` : 'library only'
+  return `\`${path.join('.')}\`${note ? ` (${note})` : ''}`
 }
 
-t.test('the page lists every option', async (t) => {
-  const [before, rest] = readFileSync(page, 'utf8').split(header)
-  const expected = before + header + entriesOf(clusterOptions).map(row).join('') + rest.replace(/^(\|.*\n)*/, '')
+t.test('the page lists every option with its flag', async (t) => {
+  const list = entriesOf(clusterOptions).map(item).join(', ')
+  const expected = readFileSync(page, 'utf8').replace(/^`name` .*$/m, list)
   if (process.env['UPDATE']) writeFileSync(page, expected)
-  t.equal(readFileSync(page, 'utf8'), expected, 'run with UPDATE=1 to regenerate the page')
+  t.ok(readFileSync(page, 'utf8').includes(`\n${list}\n`), 'run with UPDATE=1 to regenerate the page')
 })
 
 t.test("an option's doc comment states its default", async (t) => {

@@ -1,14 +1,14 @@
 /**
  * The site generates the library reference from the types of the package's entry points, below each page's hand-written introduction and
- * example. UPDATE=1 rewrites the index of the pages.
+ * example.
  */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { anchorOf } from '../../src/study/site/anchors.js'
 import { mainTypesOn, types, typesOn, values } from './library/catalog.js'
 import { checker, fileOf, isOwn, root } from './library/declarations.js'
-import { markdownOfIndex, markdownOfPage, marker } from './library/markdown.js'
+import { markdownOfPage, marker } from './library/markdown.js'
 import { pages } from './library/pages.js'
 
 const folder = join(root, 'docs/reference/library')
@@ -16,10 +16,7 @@ const introductions = new Map(pages.map((page) => [page, readFileSync(join(folde
 const generated = new Map(pages.map((page) => [page.file, markdownOfPage(page, introductions.get(page))]))
 const sectionOf = (file: string, title: string): string => generated.get(file).split(`## ${title}\n`)[1].split('\n#')[0]
 
-t.test('the index matches the pages, and no page has generated text', async (t) => {
-  const [index, expected] = [join(folder, '../library.md'), markdownOfIndex(introductions)]
-  if (process.env['UPDATE']) writeFileSync(index, expected)
-  t.equal(readFileSync(index, 'utf8'), expected, 'run with UPDATE=1 to regenerate it')
+t.test('no page has generated text', async (t) => {
   for (const { file } of pages) t.ok(readFileSync(join(folder, file), 'utf8').endsWith(`\n${marker}\n`), file)
   t.same(readdirSync(folder).sort(), [...generated.keys()].sort(), 'there is no other page')
 })

@@ -1,6 +1,6 @@
 /**
  * The one description of the cluster's options. An entry gives the option's TypeScript type, default, validation, field in the
- * configuration file and flag of `troupe up`. Its doc comment appears in the declarations and in docs/reference/configuration.md.
+ * configuration file and flag of `troupe up`. Its doc comment appears in the declarations and on the manual's site.
  */
 
 import {

@@ -1,5 +1,5 @@
 /**
- * Collects a thread's garbage once it has fallen idle after being busy. V8 does that by itself only about 20 s later, and until then a
+ * Collects a thread's garbage once it has fallen idle after being busy. V8 does that by itself only 6 to 20 s later, and until then a
  * process that has been under load is a quarter larger.
  */
 import type { Session } from 'node:inspector'

@@ -1,14 +1,9 @@
-/** Lays out the pages of the library reference and their index. */
+/** Lays out the pages of the library reference. */
 import { anchorOf } from '../../../src/study/site/anchors.js'
 import { mainTypesOn, type NamedType, pageOf, types, typesOn, type Value, valuesOn } from './catalog.js'
 import type { Member } from './definitions.js'
-import { type Page, pages } from './pages.js'
+import type { Page } from './pages.js'
 import type { TypeText } from './type-text.js'
-
-const conventions = `Each page has an example. The types are in the package's declarations, where your editor shows them, and on the
-[manual's site](../README.md), below each example. There, a name that ends in \`?\` is optional, and you can import every type that has a section.
-
-Errors have [stable codes](errors.md). If you are new to the library, start with the [guide](../guides/embed.md).`
 
 const code = (text: string): string => (text.includes('`') ? `\`\` ${text} \`\`` : `\`${text}\``)
 const oneLine = (prose: string): string => prose.replace(/```\w*\n(.*?)\n```/gs, '`$1`').replace(/\s*\n\s*/g, ' ')
@@ -104,17 +99,4 @@ export function markdownOfPage(page: Page, introduction: string): string {
   })
   const blocks = [introduction, ...valueSection(valuesOn(page), page), ...main.flatMap((type) => typeSection(type, '##')), ...sections]
   return `${blocks.filter(Boolean).join('\n\n')}\n`
-}
-
-/** Each page is described by the title and the first sentence of its introduction, without its links. */
-export function markdownOfIndex(introductions: ReadonlyMap<Page, string>): string {
-  function rowOf(page: Page): string[] {
-    const [, title, sentence] = /^# (.*?)\n\n(.*?\.)\s/s.exec(introductions.get(page))
-    return [`[${title}](library/${page.file})`, sentence.replace(/\[(.*?)\]\(.*?\)/g, '$1')]
-  }
-  const sections = [...new Set(pages.map(({ group }) => group))].flatMap((group) => [
-    `## ${group}`,
-    table(['Page', 'Contents'], pages.filter((page) => page.group === group).map(rowOf)),
-  ])
-  return `${['# Library', conventions, ...sections].join('\n\n')}\n`
 }
