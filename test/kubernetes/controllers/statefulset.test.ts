@@ -4,6 +4,7 @@ import { formatTime } from '../../../src/kubernetes/api/meta/time.js'
 import type { StatefulSet } from '../../../src/kubernetes/api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod } from '../../../src/kubernetes/api/types/core-v1.js'
 import { controllerRevisions, events, persistentVolumeClaims, pods, statefulSets } from '../../../src/kubernetes/client/resources.js'
+import { isPodReady } from '../../../src/kubernetes/controllers/framework/pods.js'
 import { ownersToSet } from '../../../src/kubernetes/controllers/statefulset/retention.js'
 import { isTestedSince } from '../../support/version.js'
 import { type WorkloadHarness, withWorkload } from '../../support/workload-harness.js'
@@ -205,9 +206,11 @@ t.test('a pod that is not deleted, because an earlier step has failed, does not 
     await workload.client.create(pods, {
       apiVersion: 'v1',
       kind: 'Pod',
-      metadata: { name: 'db-0', namespace, labels },
+      metadata: { name: 'db-1', namespace, labels },
       spec: template().spec,
     })
+    // From 1.37 on, an outdated pod that is not ready yet is replaced at once.
+    await workload.until('db-1 is ready', async () => isPodReady(await workload.client.get(pods, 'db-1', { namespace })))
     await workload.client.create(statefulSets, statefulSet(2, { podManagementPolicy: 'Parallel', volumeClaimTemplates }))
     const statusNow = async () => (await workload.client.get(statefulSets, 'db', { namespace })).status
     await workload.until('both pods are ready', async () => (await statusNow())?.readyReplicas === 2)
