@@ -13,7 +13,7 @@ import type { SearchSettings } from './settings.js'
 import { inShard } from './tries/rounds.js'
 import type { SearchResult } from './tries/run.js'
 import { describeSimulated, failureOf, isSimulatedRuns, type SimulatedRuns } from './tries/simulation.js'
-import { actedPartsOf, describeFailure, hasResult, type Try } from './tries/verdict.js'
+import { actedPartsOf, describeFailure, hasResult, isEffective, type Try } from './tries/verdict.js'
 import type { ChaosSearchReport, ChaosSearchShard } from './types.js'
 
 interface Searched {
@@ -88,7 +88,7 @@ export function mergeSearches(given: readonly ChaosSearchReport[]): ChaosSearchR
   const simulatedFailures = simulations.flatMap((runs) => failureOf(runs) ?? [])
   const { gaps: _, ...decision } = merge.decide({
     failures: [...new Set([...simulatedFailures.map(describeSimulated), ...failed.map(describeFailure)])],
-    conclusiveTries: actedPartsOf(tries).length,
+    conclusiveTries: tries.filter(isEffective).length,
     noTries: 'no try passed',
     obligations: ofWhole(shards, tries),
   })

@@ -120,11 +120,13 @@ function ofLastChecks(tries: readonly Try[]): Obligation[] {
   return lines.map((line) => ({ measured: 1, met: line, unmet: line }))
 }
 
-const isEffective = ({ outcome }: Try): boolean => outcome === 'passed' || outcome === 'failed'
+export const isEffective = ({ outcome }: Try): boolean => outcome === 'passed' || outcome === 'failed'
 
-/** For each try that passed or failed, the steps that had an effect. */
+/** For each try that passed or failed, even without confirmation, the steps that had an effect. */
 export const actedPartsOf = (tries: readonly Try[]): Pick<Plan, 'steps'>[] =>
-  tries.filter(isEffective).map(({ plan, idleSteps }) => ({ steps: plan.steps.filter(({ name }) => !idleSteps.includes(name)) }))
+  tries
+    .filter((one) => one.outcome === 'passed' || isFailure(one))
+    .map(({ plan, idleSteps }) => ({ steps: plan.steps.filter(({ name }) => !idleSteps.includes(name)) }))
 
 /**
  * Whether the try settles its plan, so that the plan need not run again. A network fault without effect is a result, because pods that
