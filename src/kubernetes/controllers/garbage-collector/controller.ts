@@ -5,7 +5,7 @@
  */
 
 import { assert, rethrowInvariant } from '../../../base/assert.js'
-import { asHeartbeat, asTimer, sleep } from '../../../base/clock.js'
+import { asCheck, asHeartbeat, asTimer, sleep } from '../../../base/clock.js'
 import { messageOf } from '../../../base/errors.js'
 import { apiVersionOf } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
@@ -287,7 +287,9 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
     return undefined
   }
   assert(live.metadata.uid === uid, 'a later object of the same name is not collected in its place')
-  if (node.virtual) return { requeueAfterMs: recheckMs }
+  // Once a watch has shown the owner, it will also show its deletion, so the recheck has nothing left to do.
+  if (node.virtual)
+    return { requeueAfterMs: recheckMs, purpose: asCheck(`looking up ${identity.kind} ${identity.name}`, () => node.virtual) }
   if (node.deletingDependents) return waitForDependents(kit, state, resource, node, live)
   const owners: [OwnerReference, OwnerState][] = []
   for (const owner of live.metadata.ownerReferences ?? []) {
