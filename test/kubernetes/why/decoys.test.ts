@@ -122,7 +122,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
       spec: { maxReplicas: 2, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'x' } },
     })
     await s.wait(16)
-    t.match(await s.why(api.horizontalPodAutoscalers, 'x'), /no resources.requests.cpu.*--addons metrics/s)
+    t.match(await s.why(api.horizontalPodAutoscalers, 'x'), /no resources.requests.cpu.*the add-on "metrics"/s)
   },
 
   'a pod that remains after its owner or namespace was deleted is traced to the paused controller': inTurn({

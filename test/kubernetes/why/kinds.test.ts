@@ -158,7 +158,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
   async 'broken references of an Ingress or RoleBinding are found, although no status shows them'(t, given) {
     const s = await inNamespace(given)
     await s.create(api.ingresses, ingressOf(81))
-    t.match(await s.why(api.ingresses, 'x'), /Service x does not exist .*\n.*no IngressClass is the default\n.*--addons ingress/)
+    t.match(await s.why(api.ingresses, 'x'), /Service x does not exist .*\n.*no IngressClass is the default\n.*the add-on "ingress"/)
     await serve(s)
     t.match(await s.why(api.ingresses, 'x'), 'port 81 of Service x, which has 80')
     await s.patch(api.ingresses, 'x', ingressOf(80))
