@@ -53,6 +53,11 @@ export function createJobPool({
   const waiting: (() => void)[] = []
   let running = 0
   let closed = false
+  let hasCancelled = false
+  // The result of a cancelled job may already be on its way, and Piscina reports it as an error of the pool.
+  pool.on('error', (error) => {
+    if (!closed && !hasCancelled) throw error
+  })
   return {
     async run(job, params, signal) {
       if (waiting.length >= queueMax) throw new CodedError('Overloaded', `Cannot run "${job}": ${queueMax} jobs are already queued`)
@@ -68,6 +73,7 @@ export function createJobPool({
         return outcome.result
       } finally {
         clearInterval(keepAlive)
+        if (signal?.aborted) hasCancelled = true
         const next = waiting.shift()
         if (next) next()
         else running--
