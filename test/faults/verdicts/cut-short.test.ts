@@ -74,7 +74,7 @@ t.test('a search that is killed while it confirms a failure has already saved a 
   const { end, read } = await troupe(t, { 'plan.json': plan, 'web.json': web }, search('--budget 10m'), /Confirming/)
   t.equal(end, 'SIGKILL')
   t.match(read('p.report.html'), /Search of p.*inconclusive.*Unconfirmed failures.*untouched.*Try 1: .*ScalingReplicaSet.*<\/html>/s)
-  t.notMatch(read('p.report.html'), /nothing to act on/, 'the fault of the unconfirmed try has acted')
+  t.notMatch(read('p.report.html'), /nothing to act on/, 'the fault that caused the failure is not idle')
 })
 
 t.test('a deadline ends a long try', { timeout }, async (t) => {

@@ -122,11 +122,12 @@ function ofLastChecks(tries: readonly Try[]): Obligation[] {
 
 export const isEffective = ({ outcome }: Try): boolean => outcome === 'passed' || outcome === 'failed'
 
-/** For each try that passed or failed, even without confirmation, the steps that had an effect. */
+/** The steps that had an effect in each try that passed, and all steps of each failure, which may have ended its run before their first hit. */
 export const actedPartsOf = (tries: readonly Try[]): Pick<Plan, 'steps'>[] =>
-  tries
-    .filter((one) => one.outcome === 'passed' || isFailure(one))
-    .map(({ plan, idleSteps }) => ({ steps: plan.steps.filter(({ name }) => !idleSteps.includes(name)) }))
+  tries.flatMap((tried) => {
+    if (isFailure(tried)) return tried.plan
+    return tried.outcome === 'passed' ? { steps: tried.plan.steps.filter(({ name }) => !tried.idleSteps.includes(name)) } : []
+  })
 
 /**
  * Whether the try settles its plan, so that the plan need not run again. A network fault without effect is a result, because pods that
