@@ -115,7 +115,7 @@ for (const [name, action, message] of planted)
   t.test(name, { timeout }, async (t) => {
     const { verdict, preexisting } = await runAround(cluster, action)
     t.same([verdict.outcome, preexisting], ['failed', []])
-    t.match(verdict.reasons.join('\n'), new RegExp(`: ${name}: .*${message}`))
+    t.match(verdict.reasons.join('\n'), new RegExp(`violated: ${name}: .*${message}|did not recover: .*${message}.* \\(${name}\\)`))
   })
 
 t.test('QuietMeansNoWrites', { timeout }, async (t) => {
