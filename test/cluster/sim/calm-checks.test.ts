@@ -143,3 +143,20 @@ t.test('an eviction must charge its budget once, also if the budget is refilled 
   t.equal(problemAfter(), 'did not charge the budget once')
   t.equal(problemAfter(budget(1, false)), 'did not charge the budget once')
 })
+
+t.test('an eviction may be refused for a version of the pod that it has read before a rival spent the budget', async (t) => {
+  const namespace = 'n'
+  const podIn = (phase) => ({ kind: 'Pod', metadata: { name: 'c', namespace, labels: { app: 'a' } }, status: { phase } })
+  const budget = (disruptionsAllowed) => ({
+    kind: 'PodDisruptionBudget',
+    metadata: { name: 'budget', namespace, generation: 1 },
+    status: { observedGeneration: 1, disruptionsAllowed },
+  })
+  const [running, pending] = [podIn('Running'), podIn('Pending')]
+  const request = { verb: 'evict', subject: 'Pod', version: 'v1', name: 'c', fields: {} }
+  const exchange = { setting: { namespace }, request, code: 429, body: { code: 429, reason: 'TooManyRequests' } }
+  const problemOf = (...states) => objectProblem(exchange, states, false)
+  t.equal(problemOf([running, budget(1)], [pending, budget(1)], [pending, budget(0)]), undefined)
+  t.equal(problemOf([pending, budget(1)], [pending, budget(0)]), 'had no reason for that', 'the pod never needed the budget')
+  t.equal(problemOf([pending, budget(0)], [pending, budget(1)], [running, budget(1)]), 'had no reason for that', 'the order matters')
+})

@@ -1,3 +1,4 @@
+import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
 import type { Lease } from '../../../../../kubernetes/api/types/coordination-v1.js'
 import type { Pod, PodSpec, Service } from '../../../../../kubernetes/api/types/core-v1.js'
 import { flaws } from './flaws.js'
@@ -16,6 +17,7 @@ import {
   ofKind,
   quotasIn,
   requestedOf,
+  type State,
   type Transition,
   writesObject,
 } from './transition.js'
@@ -27,6 +29,12 @@ const createsIfAbsent = ({ verb, subject }: Request): boolean =>
 function hasLostTerm({ request: { term }, before }: Transition): boolean {
   const { holderIdentity, acquireTime } = ofKind<Lease>(before, 'Lease')[0]?.spec ?? {}
   return term !== undefined && !isSame(term, { holderIdentity, acquireTime })
+}
+
+/** Whether the pod has a budget that allows no eviction. */
+function isProtected(pod: KubeObject | undefined, state: State): boolean {
+  const budget = pod && budgetOf(pod, state)
+  return budget !== undefined && (!budget.status?.disruptionsAllowed || budget.status.observedGeneration !== budget.metadata.generation)
 }
 
 /** Returns the codes of the reasons for which the request must be refused, and of those for which it may be. */
@@ -87,8 +95,15 @@ export function refusalsOf(transition: Transition): { must: number[]; may: numbe
     refuse(403, setting.hasAdmission && request.node === denied)
   }
   if (verb === 'evict') {
-    const budget = old && budgetOf(old, before)
-    refuse(429, budget && (!budget.status?.disruptionsAllowed || budget.status.observedGeneration !== budget.metadata.generation))
+    const { versions } = transition
+    refuse(429, isProtected(old, before))
+    // As upstream, an eviction reads the pod once and charges the budget later, when a rival may have changed the pod and spent the budget.
+    const earlierVersions = versions.slice(0, versions.indexOf(old))
+    refuse(
+      429,
+      earlierVersions.some((pod) => isProtected(pod, before)),
+      may,
+    )
     refuse(403, setting.hasAdmission && name === denied)
   }
   return { must, may }
