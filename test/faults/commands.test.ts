@@ -39,7 +39,7 @@ t.test('an interrupted run heals its faults and still writes its reports', { tim
   const { up, sh } = docExamples(t, 'docs/guides/chaos.md')
   await up('troupe up --runtime sim --nodes 0')
   const { stdout } = await sh(`echo "{name: long, duration: 1h, steps: [{fault: {type: pause, actors: scheduler}}]}" >plan.yaml
-    troupe chaos run plan.yaml --junit out.xml 2>progress &
+    troupe chaos run plan.yaml --verbose --junit out.xml 2>progress &
     until grep -qs 1-pause progress; do sleep 0.2; done
     kill -TERM $!; wait $! || echo "exit $?"; cat out.xml; troupe chaos heal; troupe down`)
   t.match(
